@@ -46,7 +46,7 @@ struct Header {
 struct LeaseKeepAliveResult {
   Revision revision;  // taken before the renewal
   int64_t ttl = 0;    // seconds; 0: the lease does not exist
-  // The lease was renewed, and the leader knows that no live move has taken it away. Leaders up to 0.2.0 never say so.
+  // The lease was renewed, and the leader knows that no live move has taken it away.
   bool is_final = false;
 };
 

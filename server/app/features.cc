@@ -89,7 +89,6 @@ void Features::AddMove(const Parts& parts, uint64_t seed) {
                  .seed = seed,
                  .rank = rank,
                  .unix_seconds = [&host = *parts.storage.host] { return host.UnixSeconds(); },
-                 .command_format = [&node] { return node.command_format(); },
                  .has_archive = [this] { return archiver_->status() != nullptr; },
                  .led_term = [&node] { return node.led_term(); },
                  .propose = std::bind_front(&Node::ProposeOwn, &node)};

@@ -6,7 +6,6 @@
 #include "raft/planted_bug.h"
 #include "server/base/runtime/json_log.h"
 #include "server/core/replica/last_flush.h"
-#include "storage/disk/formats.h"
 
 namespace regent::server {
 
@@ -25,8 +24,7 @@ void LogKeeper::Check() {
       << Field("path", lost);
   LOG_IF(INFO, !lost_.empty() && lost.empty()) << "the log is complete again";
   lost_ = lost;
-  if (!lost.empty()) return ReplaceLost();
-  if (renaming_ == Renaming::kPending && parts_.command_format() >= storage::kSegmentNamesFormat) Rename();
+  if (!lost.empty()) ReplaceLost();
 }
 
 // New entries go to a sound segment at once, because the flush may take long. Entries that are not applied yet need another round.
@@ -36,17 +34,6 @@ void LogKeeper::ReplaceLost() {
     parts_.log_loop.Post([this, flushed = parts_.storage.state_machine->Flush()] {
       is_flushing_ = false;
       if (flushed.ok()) Succeeds(log_.ReplaceLostSegments(*flushed));  // otherwise, the Flusher meets the error, too
-    });
-  });
-}
-
-// The identity comes first, so that an earlier version names the format instead of missing the log.
-void LogKeeper::Rename() {
-  renaming_ = Renaming::kInProgress;
-  parts_.apply_loop.Post([this] {
-    parts_.log_loop.Post([this, raised = parts_.storage.folder->RaiseFormat()] {
-      const bool has_renamed = Succeeds(raised) && log_.FindLostSegment().empty() && Succeeds(log_.RenameSegments());
-      renaming_ = has_renamed ? Renaming::kDone : Renaming::kPending;
     });
   });
 }

@@ -1,11 +1,7 @@
 // Protects the segment files of a running member's Raft log from cleanup jobs, which may mistake them for text logs and
-// delete or truncate them. The keeper does two things.
+// delete or truncate them.
 //
-// First, it renames the segments from *.log to *.seg, so that such jobs no longer match them. Older versions of Regent
-// need the old suffix (storage/log/log_folder.h). So the keeper waits until the cluster's *command format*, the version
-// number of its log entries, rules out a downgrade to those versions.
-//
-// Second, it looks once a second for segments that were deleted or truncated. The log's writer would never notice the
+// The keeper looks once a second for segments that were deleted or truncated. The log's writer would never notice the
 // loss, and the next start would fail, perhaps on all machines at once. But the running member still has every entry in
 // its store or in memory. So the keeper continues the log in a new segment, flushes the store, and releases the lost
 // segments. The member keeps its ID and its vote.
@@ -13,7 +9,6 @@
 // Owner: the log loop.
 #pragma once
 
-#include <cstdint>
 #include <functional>
 #include <string>
 
@@ -27,8 +22,7 @@ class LogKeeper {
   // Everything must outlive the keeper. Stop the loops before it is destroyed.
   struct Parts {
     NodeStorage& storage;
-    Loop &log_loop, &apply_loop, &background;
-    std::function<uint8_t()> command_format;               // returns the command format, which never falls
+    Loop &log_loop, &background;
     std::function<void(const std::string& why)> on_fatal;  // the log has failed, and the process must end
     NodeMutants mutants;                                   // deliberate bugs, for tests
   };
@@ -41,19 +35,15 @@ class LogKeeper {
   void Finish();
 
  private:
-  enum class Renaming : uint8_t { kPending, kInProgress, kDone };
-
   void CheckLater();
   void Check();
   void ReplaceLost();
-  void Rename();
   bool Succeeds(const absl::Status& status);
 
   const Parts parts_;
   storage::LogStore& log_ = *parts_.storage.log;
   std::string lost_;  // the segment that is being replaced
   bool is_flushing_ = false;
-  Renaming renaming_ = Renaming::kPending;
 };
 
 }  // namespace regent::server

@@ -59,8 +59,7 @@ absl::StatusOr<std::unique_ptr<MemberRuntime>> MemberRuntime::Open(const Parts& 
                         .client_jobs = loops.client_jobs,
                         .safety = loops.safety};
   runtime.log_keeper_ = std::make_unique<LogKeeper>(
-      LogKeeper::Parts{storage, loops.log, loops.apply, loops.background,
-                       [&runtime] { return runtime.node_->command_format(); }, options.on_fatal, options.mutants});
+      LogKeeper::Parts{storage, loops.log, loops.background, options.on_fatal, options.mutants});
   const Duration request_timeout = options.request_timeout();
   const bool compacts = !options.compaction.off();
   REGENT_ASSIGN_OR_RETURN(runtime.node_, Node::Open(seams, std::move(options), storage.recovered));

@@ -6,7 +6,6 @@
 #include "api/contract/errors.h"
 #include "api/contract/status_macros.h"
 #include "glog/logging.h"
-#include "storage/disk/formats.h"
 
 namespace regent::server {
 namespace {
@@ -103,6 +102,7 @@ Replica::Events Node::MakeEvents() {
                 membership_.directory.OnApplied();
                 arrival_.Review();
                 leases_.ReviewMove();
+                ReviewFormat();
               },
           .on_room_changed = [this] { space_alarm_.OnRoomChanged(); },
           .on_leases = [this](const auto& changes) { leases_.keeper().OnChanges(changes); },
@@ -156,8 +156,22 @@ void Node::OnTick() {
   zones_.Tick();
   snapshots_.Tick();
   quorum_watch_.Tick();
-  format_.Tick(seams_.raft_loop.Now(), [this] { return FactsForFormat(membership_); });
+  TickFormat();
   DecideLocal();  // the directory announces changes a moment before the applied index covers them
+}
+
+void Node::TickFormat() {
+  format_.Tick(seams_.raft_loop.Now(), [this] { return FactsForFormat(membership_); });
+}
+
+// On the apply loop. The first requests of a new cluster wait for its format, and should not wait for a tick, too.
+void Node::ReviewFormat() {
+  const uint8_t format = replica_.applier.command_format();
+  if (std::exchange(reviewed_format_, format) == format) return;
+  seams_.raft_loop.Post([this] {
+    replica_.driver.ProposeHeld();
+    replica_.driver.Turn();
+  });
 }
 
 bool Node::KeepsStandbys() const { return directory().view()->healing; }
@@ -187,6 +201,8 @@ void Node::OnTermApplied(raft::RoleChange change) {
     if (replica_.stopping.load() || change.role != raft::Role::kLeader) return;
     if (driver.term() != change.term.value || driver.role() != raft::Role::kLeader) return;
     leadership_.Begin(change.term);
+    replica_.driver.Turn();  // tells the core what is applied
+    TickFormat();
     // Lease renewals posted from now on find the keeper leading.
     DecideLocal();
     replica_.gate.Tick();
@@ -268,12 +284,9 @@ void Node::StopApply(Loop::Task stopped) {
 
 PeerStanding Node::StandingOf(raft::NodeId peer, uint8_t readable) const {
   const std::shared_ptr<const ClusterView> cluster = directory().view();
-  return {cluster->WasRemoved(peer.value),
-          cluster->ContinuedWithout(peer.value),
-          CheckPeerFormat(peer, readable),
-          cluster->IsRetired(peer.value),
-          membership_.history.active() && !HasLeader() && readable >= storage::kRepairsFormat,
-          cluster->IsSpare(peer.value)};
+  return {
+      cluster->WasRemoved(peer.value), cluster->ContinuedWithout(peer.value),        CheckPeerFormat(peer, readable),
+      cluster->IsRetired(peer.value),  membership_.history.active() && !HasLeader(), cluster->IsSpare(peer.value)};
 }
 
 }  // namespace regent::server

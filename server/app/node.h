@@ -62,7 +62,6 @@ class Node final : public api::Backend {
   void Stop(Loop::Task stopped);              // `stopped` runs on the log loop
 
   bool ready() const { return replica_.ready.load(std::memory_order_acquire); }
-  uint8_t command_format() const { return replica_.applier.command_format(); }  // of the cluster
   bool ShowsState() const override { return replica_.ShowsKeys(); }
   // While set, serializable reads of keys are linearizable: forwarded calls may have shown more than is applied here.
   void SetClientsAhead(bool are_ahead) { replica_.clients_are_ahead.store(are_ahead); }
@@ -141,6 +140,8 @@ class Node final : public api::Backend {
   Replica::Events MakeEvents();
   void OnWaitingForQuorum();
   void OnTick();
+  void TickFormat();
+  void ReviewFormat();
   void OnRole(const raft::RoleChange& change);
   void OnTermApplied(raft::RoleChange change);
   void OnReady();
@@ -154,8 +155,6 @@ class Node final : public api::Backend {
   void ProposeGrantWithoutId(api::LeaseGrantRequest grant, api::WriteName name, MonotonicTime deadline,
                              api::Done<api::WriteResult> done);
   void ProposeMemberWithoutId(api::MemberAddRequest add, MonotonicTime deadline, api::Done<api::WriteResult> done);
-  void ProposeWhenReadable(api::Identity caller, api::WriteRequest request, MonotonicTime patience,
-                           MonotonicTime deadline, api::Done<api::WriteResult> done);
   void Submit(api::Identity caller, api::WriteRequest request, MonotonicTime deadline,
               api::Done<api::WriteResult> done);
 
@@ -181,6 +180,7 @@ class Node final : public api::Backend {
   SnapshotExchange snapshots_;
   QuorumWatch quorum_watch_;
   CommandFormat format_;
+  uint8_t reviewed_format_ = replica_.applier.command_format();  // owned by the apply loop
   Witness witness_;
 };
 

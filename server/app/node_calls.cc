@@ -11,7 +11,6 @@
 #include "server/base/kubernetes/event_guard.h"
 #include "server/healing/health/shared_sockets.h"
 #include "storage/cluster/healing_records.h"
-#include "storage/disk/formats.h"
 #include "storage/state/command_kind.h"
 #include "storage/state/quota.h"
 
@@ -79,25 +78,8 @@ void Node::ProposeAs(api::Identity caller, api::WriteRequest request, api::Monot
     if (grant->id.value == 0) return ProposeGrantWithoutId(*grant, caller.name, deadline, std::move(done));
   } else if (auto* add = std::get_if<api::MemberAddRequest>(&request); add != nullptr && add->id == 0) {
     return ProposeMemberWithoutId(std::move(*add), deadline, std::move(done));
-  } else if (storage::NeedsAuthFormat(request)) {
-    const MonotonicTime patience = std::min(deadline, seams_.raft_loop.Now() + 2 * options_.election_timeout);
-    return ProposeWhenReadable(std::move(caller), std::move(request), patience, deadline, std::move(done));
   }
   Submit(std::move(caller), std::move(request), deadline, std::move(done));
-}
-
-// Scripts add users as soon as a new cluster answers, a moment before its leader raises the command format.
-void Node::ProposeWhenReadable(api::Identity caller, api::WriteRequest request, MonotonicTime patience,
-                               MonotonicTime deadline, api::Done<api::WriteResult> done) {
-  if (replica_.stopping.load()) return done(api::ErrStopped());
-  if (replica_.applier.command_format() >= storage::kAuthFormat || seams_.raft_loop.Now() >= patience) {
-    return Submit(std::move(caller), std::move(request), deadline, std::move(done));
-  }
-  seams_.raft_loop.PostAfter(
-      options_.heartbeat_interval / 4, [this, caller = std::move(caller), request = std::move(request), patience,
-                                        deadline, done = std::move(done)]() mutable {
-        ProposeWhenReadable(std::move(caller), std::move(request), patience, deadline, std::move(done));
-      });
 }
 
 void Node::Submit(api::Identity caller, api::WriteRequest request, MonotonicTime deadline,

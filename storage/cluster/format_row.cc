@@ -12,14 +12,8 @@ std::string EncodeFormatRow(const ClusterFormat& format) {
   return std::string(1, static_cast<char>(format.number)) + format.version;
 }
 
-std::string EncodeUnfinishedFormatRow(const ClusterFormat& format) {
-  return std::string(kUnfinished) + std::to_string(format.number) + std::string(kBeforeVersion) + format.version;
-}
-
-bool IsUnfinishedFormatRow(std::string_view value) { return value.starts_with(kUnfinished); }
-
 std::optional<ClusterFormat> ParseFormatRow(std::string_view value) {
-  if (IsUnfinishedFormatRow(value)) {
+  if (value.starts_with(kUnfinished)) {
     value.remove_prefix(kUnfinished.size());
     if (value.empty() || !value.substr(1).starts_with(kBeforeVersion)) return std::nullopt;
     return ClusterFormat{.number = static_cast<uint8_t>(value[0] - '0'),

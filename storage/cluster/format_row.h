@@ -3,9 +3,8 @@
 //   row 'm' 'f' -> format:1 version
 //                | 06 "that can finish an interrupted entry, after format " digit " of " version
 //
-// Programs that read only formats below 6 do not restore the lease links of an unfinished entry (storage/mvcc/mvcc.h). In a
-// cluster that may still have such programs, the row takes the second form while the store has such links. They refuse it as
-// format 6, whereas this program reads the digit.
+// Releases up to 0.4.0 gave the row the second form while a cluster with a format below 6 applied a large entry, and a crash
+// may have left it so. The digit is the format.
 #pragma once
 
 #include <cstdint>
@@ -23,8 +22,6 @@ struct ClusterFormat {
 };
 
 std::string EncodeFormatRow(const ClusterFormat& format);
-std::string EncodeUnfinishedFormatRow(const ClusterFormat& format);  // the second form. REQUIRES: format.number < 6
-bool IsUnfinishedFormatRow(std::string_view value);
 std::optional<ClusterFormat> ParseFormatRow(std::string_view value);  // nullopt: malformed
 
 // FailedPrecondition, with a text for the operator, if a program that reads formats up to `readable` is too old.

@@ -206,14 +206,12 @@ absl::Status DataFolder::ReadIdentity() {
     rest.remove_prefix(std::min(line.size() + 1, rest.size()));
     const std::string_view word = line.substr(0, line.find(' '));
     const std::string_view value = line.substr(std::min(word.size() + 1, line.size()));
-    if (word == "format" && value != kFolderFormat && value != kFolderFormatWithOrigin &&
-        value != kFolderFormatNewest) {
+    if (word == "format" && value != kFolderFormat && !std::ranges::contains(kFormerFolderFormats, value)) {
       return absl::FailedPreconditionError("data directory " + options_.data_dir + " has format version " +
                                            std::string(value) + ", this program knows version " +
-                                           std::string(kFolderFormatNewest) +
-                                           ": start the version of Regent that wrote it");
+                                           std::string(kFolderFormat) + ": start the version of Regent that wrote it");
     }
-    if (word == "format") has_newest_format_ = value == kFolderFormatNewest;
+    if (word == "format") has_former_format_ = value != kFolderFormat;
     if (word == "cluster") facts.identity.cluster_id = FromHex(value).value_or(0);
     if (word == "node") facts.identity.node_id = FromHex(value).value_or(0);
     if (word == "incarnation") facts.incarnation = FromHex(value).value_or(0);
@@ -289,10 +287,9 @@ absl::Status DataFolder::Complete() {
 }
 
 absl::Status DataFolder::RaiseFormat() {
-  if (std::exchange(has_newest_format_, true)) return absl::OkStatus();
-  absl::Status written = WriteIdentity();
-  has_newest_format_ = written.ok();
-  return written;
+  if (has_former_format_) REGENT_RETURN_IF_ERROR(WriteIdentity());
+  has_former_format_ = false;
+  return absl::OkStatus();
 }
 
 absl::Status DataFolder::RecordRemoval(const std::vector<std::string>& keys) {
@@ -332,6 +329,8 @@ absl::StatusOr<std::string> DataFolder::MoveAside(Log log) {
   if (!options_.wal_dir.empty()) REGENT_RETURN_IF_ERROR(MoveLogAside(wal_path_ + "/" + name));
   if (options_.wal_dir.empty() && complete_ && log == Log::kExpected) REGENT_RETURN_IF_ERROR(CheckLog());
   REGENT_RETURN_IF_ERROR(files_.Rename(member_, aside));
+  for (const char* suffix : {"", layout::kReserveForStartSuffix})  // the next member needs their space
+    files_.Remove(layout::In(aside, layout::kReserve) + suffix).IgnoreError();
   REGENT_RETURN_IF_ERROR(files_.SyncFolder(data_dir_));
   return aside;
 }
@@ -416,12 +415,10 @@ absl::Status DataFolder::WriteIdentity() { return Replace(layout::kIdentity, Ide
 
 std::string DataFolder::IdentityLines() const {
   const bool has_origin = facts_->origin != 0;
-  const std::string_view former_format = has_origin ? kFolderFormatWithOrigin : kFolderFormat;
-  return std::string(kTitle) + "format " + std::string(has_newest_format_ ? kFolderFormatNewest : former_format) +
-         "\ncluster " + ToHex(facts_->identity.cluster_id) + "\nnode " + ToHex(facts_->identity.node_id) +
-         "\nincarnation " + ToHex(facts_->incarnation) + "\nname " + facts_->name + "\ncomplete " +
-         (complete_ ? "1" : "0") + "\n" + (facts_->restored ? "restored 1\n" : "") +
-         (has_origin ? "origin " + ToHex(facts_->origin) + "\n" : "");
+  return std::string(kTitle) + "format " + std::string(kFolderFormat) + "\ncluster " +
+         ToHex(facts_->identity.cluster_id) + "\nnode " + ToHex(facts_->identity.node_id) + "\nincarnation " +
+         ToHex(facts_->incarnation) + "\nname " + facts_->name + "\ncomplete " + (complete_ ? "1" : "0") + "\n" +
+         (facts_->restored ? "restored 1\n" : "") + (has_origin ? "origin " + ToHex(facts_->origin) + "\n" : "");
 }
 
 absl::Status DataFolder::Replace(const std::string& name, const std::string& lines) {

@@ -99,7 +99,7 @@ class DataFolder {
   [[nodiscard]] absl::Status Claim(const NodeFacts& facts);
   // Marks the directory as complete. REQUIRES: the log and the store exist.
   [[nodiscard]] absl::Status Complete();
-  // Gives the directory the newest format, which earlier versions refuse. REQUIRES: Claim.
+  // Gives the directory of an earlier release the newest format. REQUIRES: Claim.
   [[nodiscard]] absl::Status RaiseFormat();
 
   // The request to continue the cluster alone (server/startup/start/forced_cluster.h). It is durable on return. Remove it when
@@ -162,7 +162,7 @@ class DataFolder {
   std::unique_ptr<FileLock> wal_lock_;  // only with --wal-dir
   std::optional<NodeFacts> facts_;
   bool complete_ = false;
-  bool has_newest_format_ = false;
+  bool has_former_format_ = false;
   bool has_lost_identity_ = false;
   bool has_lost_store_ = false;
   bool store_known_ = false;

@@ -13,11 +13,10 @@
 namespace regent::storage {
 
 // The data directory (data_folder.h). 2: the identity file has an *origin*, a digest of the data from which the cluster
-// was restored. Directories without an origin keep format 1.
-// 3: the log's segments end in ".seg", and the origin is optional. A directory gets format 3 with command format 16.
-inline constexpr std::string_view kFolderFormat = "1";
-inline constexpr std::string_view kFolderFormatWithOrigin = "2";
-inline constexpr std::string_view kFolderFormatNewest = "3";
+// was restored.
+// 3: the log's segments end in ".seg", and the origin is optional. Each start gives a directory the newest format.
+inline constexpr std::string_view kFormerFolderFormats[] = {"1", "2"};
+inline constexpr std::string_view kFolderFormat = "3";
 
 inline constexpr char kMemberFileFormat[] = "regent member 1";  // server/startup/start/member_file.h
 inline constexpr char kSpareFileFormat[] = "regent member 2";   // the member file of a node without data
@@ -28,10 +27,11 @@ inline constexpr std::string_view kReachMagic = "Rch1";  // storage/log/log_reac
 inline constexpr uint32_t kHardStateFormat = 1;          // storage/log/log_hard_state.h
 inline constexpr uint8_t kRowFormat = 1;                 // storage/engine/keys.h
 
-// The *command format* is the version of the commands in Raft's log (storage/state/command.h), and of the rows and
-// messages that go with them. A cluster uses a feature only when all members can read the feature's format.
-// kCommandFormatNewest is the newest that this program can read. A *note* is a message between members outside Raft,
-// and a *report* is the note with a member's health. Each number has added:
+// The *command format* is the version of a cluster: of the commands in Raft's log (storage/state/command.h), and of the
+// rows and messages that go with them. Each release adds at most one number. The running program knows two of them, its
+// own and that of the previous release (server/core/replica/command_format.h). The older numbers remain in stored logs
+// and rows, so only their readers use them. A *note* is a message between members outside Raft, and a *report* is the
+// note with a member's health. Each number has added:
 // 2: settings, keys, tokens, voters and recoveries.
 // 3: the rows of storage/cluster/healing_records.h, and the notes that repairs need.
 // 4: the callers of commands, the rows of storage/state/auth_rows.h, and downgrades.
@@ -52,7 +52,7 @@ inline constexpr uint8_t kRowFormat = 1;                 // storage/engine/keys.
 // 17: every member can read the witness's check-ins of format 2.
 // 18: text settings, such as the cluster's name (storage/cluster/cluster_settings.h); settings in the archive.
 // 19: after a loss of writes, the revision follows the clock (storage/mvcc/clock_revision.h); the archived settings
-//     name the members and the witness.
+//     name the members and the witness; notes in protobuf (api/contract/proto/peer.proto).
 inline constexpr uint8_t kRepairsFormat = 3;
 inline constexpr uint8_t kAuthFormat = 4;
 inline constexpr uint8_t kSparesFormat = 5;
@@ -62,22 +62,20 @@ inline constexpr uint8_t kArchiveFormat = 7;
 inline constexpr uint8_t kMoveFormat = 8;
 inline constexpr uint8_t kKineFormat = 9;
 inline constexpr uint8_t kEventGuardFormat = 9;
-inline constexpr uint8_t kCopyReportsFormat = 9;
 inline constexpr uint8_t kFindingsFormat = 10;
-inline constexpr uint8_t kOffersFormat = 11;
 inline constexpr uint8_t kNamedWritesFormat = 12;
-inline constexpr uint8_t kProgressFormat = 13;
 inline constexpr uint8_t kLeaseCheckpointsFormat = 13;
 inline constexpr uint8_t kWitnessFormat = 14;
 inline constexpr uint8_t kFingerprintsFormat = 15;
-inline constexpr uint8_t kSegmentNamesFormat = 16;
-inline constexpr uint8_t kNumberedCheckInsFormat = 17;
 inline constexpr uint8_t kTextSettingsFormat = 18;
 inline constexpr uint8_t kSafeRestoresFormat = 19;
 inline constexpr uint8_t kCommandFormatNewest = 19;
-// An upgraded cluster keeps this format or a later one for a while, so that its nodes can go back. A new store has a
-// lower one: 1, or kAuthFormat if users were imported.
-inline constexpr uint8_t kOldestKeptFormat = 5;
+
+// The previous release. This program works beside it, and a cluster can go back to it.
+inline constexpr uint8_t kPreviousFormat = 18;
+inline constexpr std::string_view kPreviousVersion = "0.4.0";
+// The highest format of a new store, which has it if users were imported. Otherwise, a new store has format 1.
+inline constexpr uint8_t kNewStoreFormatMax = kAuthFormat;
 
 inline constexpr std::string_view kBackupFormat = "format 1\n";  // storage/backup/backup_folder.h
 
@@ -95,10 +93,8 @@ inline constexpr std::string_view kBidFormat = "regent bid 1\n";                
 // The status report that a site writes for `regent fleet` (server/features/fleet/site_report.h).
 inline constexpr std::string_view kSiteReportFormat = "regent site report 1\n";
 
-// The protocol between members (server/transport/peer/hello.h). 2: hellos and member lists have an origin. Only
-// programs that read kSparesFormat meet spares (nodes without data).
-inline constexpr uint16_t kPeerVersionMin = 1;
-inline constexpr uint16_t kPeerVersionWithOrigin = 2;
+// The protocol between members (server/transport/peer/hello.h).
+inline constexpr uint16_t kPeerVersionMin = 2;
 inline constexpr uint16_t kPeerVersionMax = 2;
 
 }  // namespace regent::storage

@@ -22,7 +22,6 @@ class SegmentCheck final : public FileCheck {
  private:
   absl::Status Check(const WrittenSegment& segment) {
     absl::StatusOr<std::unique_ptr<File>> file = files_.Open(segment.path, OpenMode::kExisting);
-    if (absl::IsNotFound(file.status())) file = files_.Open(RenamedSegment(segment.path), OpenMode::kExisting);
     if (absl::IsNotFound(file.status())) return absl::DataLossError(segment.path + " is missing");
     REGENT_RETURN_IF_ERROR(file.status());
     (*file)->DropCache();

@@ -20,11 +20,11 @@ absl::Status RemoveIfPresent(Files& files, const std::string& path) {
   return absl::IsNotFound(removed) ? absl::OkStatus() : removed;
 }
 
-}  // namespace
-
 std::string RenamedSegment(const std::string& path) {
   return path.substr(0, path.rfind('.')) + std::string(layout::kSegmentSuffix);
 }
+
+}  // namespace
 
 absl::Status WriteZeroes(File& file, uint64_t from, uint64_t to) {
   static const std::array<char, 256 << 10> zeroes{};
@@ -60,7 +60,6 @@ absl::StatusOr<LogFolderContent> LogFolder::List() {
       if (const auto sequence = FromHex(view.substr(0, view.rfind('.'))); sequence) {
         content.segments.push_back(*sequence);
         if (has_former_suffix) formerly_named_.insert(*sequence);
-        uses_former_suffix_ = uses_former_suffix_ && has_former_suffix;
         continue;
       }
     }
@@ -88,8 +87,6 @@ absl::StatusOr<std::unique_ptr<File>> LogFolder::OpenSegment(uint64_t sequence) 
 }
 
 absl::StatusOr<Segment> LogFolder::CreateSegment(SegmentHeader header) {
-  if (uses_former_suffix_) formerly_named_.insert(header.sequence);
-  if (!uses_former_suffix_) formerly_named_.erase(header.sequence);  // an attempt on a full disk has added it
   std::string name;
   REGENT_ASSIGN_OR_RETURN(std::unique_ptr<File> file, TakeSpareOrCreate(&name, &header.recycled));
   if (const absl::Status status = WriteHeaderAndName(*file, name, &header); !status.ok()) {
@@ -124,7 +121,6 @@ absl::Status LogFolder::WriteHeaderAndName(File& file, const std::string& name, 
 }
 
 absl::StatusOr<std::unique_ptr<File>> LogFolder::Rename(uint64_t sequence) {
-  uses_former_suffix_ = false;
   if (!formerly_named_.contains(sequence)) return nullptr;
   REGENT_RETURN_IF_ERROR(files_.Rename(PathOf(sequence), RenamedSegment(PathOf(sequence))));
   formerly_named_.erase(sequence);

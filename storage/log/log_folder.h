@@ -5,8 +5,8 @@
 //   spare-<number>           a file for a later segment; its content is ignored
 //   term-and-vote-1, -2      see log_hard_state.h
 //
-// Scripts that free disk space truncate or delete every file named *.log, which is the only suffix that Regent 0.3.0 and earlier
-// know. So segments end in ".log" only while a member may still go back to such a version. A folder can have both suffixes.
+// Scripts that free disk space truncate or delete every file named *.log, which is the suffix that Regent 0.3.0 and earlier
+// gave to segments. A start renames those. A folder can have both suffixes.
 //
 // Creating a segment: write the header, sync the file, rename it to its final name, sync the folder. Retiring one:
 // rename or remove it, and sync the folder before the next one is retired. After a crash, the segments therefore always
@@ -56,7 +56,7 @@ class LogFolder {
   // Creates a segment, durable under its final name on return. ResourceExhausted: nothing changed.
   absl::StatusOr<Segment> CreateSegment(SegmentHeader header);
 
-  // Gives the segment the suffix ".seg", which all later ones get, too. Returns the file under its new name, or null if it
+  // Gives the segment the suffix ".seg". Returns the file under its new name, or null if it
   // had that name before. The name is durable after Sync.
   absl::StatusOr<std::unique_ptr<File>> Rename(uint64_t sequence);
 
@@ -87,15 +87,11 @@ class LogFolder {
   const uint64_t prefill_bytes_;
   const uint32_t spares_max_;
   const LogMutant mutant_;
-  bool uses_former_suffix_ = true;     // for new segments
   std::set<uint64_t> formerly_named_;  // the segments that end in ".log"
   std::vector<Spare> spares_;
   std::unique_ptr<File> filling_;  // the last spare, while it is being filled with zeroes
   uint64_t next_spare_number_ = 1;
 };
-
-// The path that a segment has after LogFolder::Rename.
-std::string RenamedSegment(const std::string& path);
 
 // Writes zeroes to [from, to). After an error, any part of the range may have been written.
 [[nodiscard]] absl::Status WriteZeroes(File& file, uint64_t from, uint64_t to);

@@ -99,6 +99,7 @@ absl::Status LogInspection::ReadHardState(Files& files, const std::string& direc
   findings_.hard_state = *loaded;
   if (!hard_state.damage().empty()) {
     findings_.damage.push_back(hard_state.damage() + "; the other copy is intact, and the next start repairs this one");
+    findings_.repairable_damage = findings_.damage.back();
   }
   return absl::OkStatus();
 }

@@ -51,6 +51,7 @@ struct InspectedLog {
   uint64_t spare_bytes = 0;
   std::optional<TornTail> torn_tail;  // a write that a crash interrupted; it was never acknowledged
   std::vector<std::string> damage;    // each with file and offset
+  std::string repairable_damage;      // the one of them that the next start repairs; empty: none
   std::vector<std::string> notes;     // harmless findings
 };
 

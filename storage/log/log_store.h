@@ -129,7 +129,7 @@ class LogStore {
   // Writes a copy of term and vote again if it is damaged or missing. Returns whether one was.
   virtual absl::StatusOr<bool> MendHardState() { return false; }
 
-  // Gives all segments the suffix that cleaners ignore and earlier versions do not know (log_folder.h). Durable on return.
+  // Gives all segments the suffix that cleaners ignore (log_folder.h). Durable on return. REQUIRES: no Check is running.
   [[nodiscard]] virtual absl::Status RenameSegments() { return absl::OkStatus(); }
   // The path of a segment that another program has deleted, replaced or truncated; empty: there is none. It reads only the
   // headers, so the owner can call it every second.

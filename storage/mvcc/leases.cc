@@ -105,13 +105,11 @@ void Leases::VisitKeys(int64_t id, std::string_view from, absl::FunctionRef<bool
   }
 }
 
-bool Leases::WriteLinks(Batch& batch) {
+void Leases::WriteLinks(Batch& batch) {
   const auto first = noted_.lower_bound(kLeaseKeyRows);
   const auto last = noted_.lower_bound(api::PrefixEnd(kLeaseKeyRows));
-  if (first == last) return false;
   for (auto link = first; link != last; ++link) AddRow(link->first, link->second, batch);
   noted_.erase(first, last);
-  return true;
 }
 
 void Leases::WriteRows(Batch& batch) {

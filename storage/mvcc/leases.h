@@ -59,9 +59,8 @@ class Leases {
 
   // Adds the rows of all changes since the last call to `batch`.
   void WriteRows(Batch& batch);
-  // Like WriteRows, but only for the links. Returns false if no link has changed. REQUIRES: the batch is written before
-  // the next VisitKeys.
-  bool WriteLinks(Batch& batch);
+  // Like WriteRows, but only for the links. REQUIRES: the batch is written before the next VisitKeys.
+  void WriteLinks(Batch& batch);
   // Call after the batches of all previous WriteRows calls have been written to the engine.
   void Written() { in_batch_.clear(); }
 

@@ -214,7 +214,6 @@ void Mvcc::EndEntry(uint64_t index, uint64_t term) {
   counters_.applied_index = index;
   counters_.applied_term = term;
   may_write_in_entry_ = false;
-  if (std::exchange(marked_, false)) batch_.Append(mark_.clear);
   incomplete_ = true;
   if (handed_bytes_ + batch_.size_bytes() >= options_.chunk_bytes_max) {
     CompleteEntries();
@@ -262,7 +261,7 @@ void Mvcc::AwaitWriter() {
 
 void Mvcc::WriteBatchIfFull() {
   if (!may_write_in_entry_ || batch_.size_bytes() < options_.chunk_bytes_max) return;
-  if (leases_.WriteLinks(batch_) && !std::exchange(marked_, true)) batch_.Append(mark_.set);
+  leases_.WriteLinks(batch_);
   WriteBatch();
 }
 

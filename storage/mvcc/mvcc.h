@@ -76,14 +76,6 @@ class Mvcc {
  public:
   Mvcc(Engine& engine, const StateMachineOptions& options);
 
-  // Rows that mark a store whose links belong to an unfinished entry. `set` is written with the first such links, and `clear`
-  // when the entry ends.
-  struct UnfinishedMark {
-    Batch set;
-    Batch clear;
-  };
-  void MarkUnfinishedWith(UnfinishedMark mark) { mark_ = std::move(mark); }
-
   void BeginTurn(const WantsPrevious& wants_previous);
   // `bytes_about`: the approximate size of the rows that a bounded entry writes.
   void BeginEntry(EntrySize size, size_t bytes_about);
@@ -164,8 +156,6 @@ class Mvcc {
   Position next_{2, 0};              // the position of the next operation
   bool may_write_in_entry_ = false;  // all earlier entries in the batch are complete, so it may be written now
   bool incomplete_ = false;          // entries have ended since the last CompleteEntries
-  bool marked_ = false;              // the current entry has written mark_.set
-  UnfinishedMark mark_;
   const WantsPrevious* wants_previous_ = nullptr;
   std::shared_ptr<EventBatch> events_;
 };

@@ -8,7 +8,6 @@
 
 #include "api/contract/key_range.h"
 #include "glog/logging.h"
-#include "storage/disk/formats.h"
 #include "storage/engine/keys.h"
 
 namespace regent::storage {
@@ -30,18 +29,6 @@ ClusterFormat LoadFormat(const Engine& engine) {
   std::optional<ClusterFormat> format = ParseFormatRow(row);
   CHECK(format.has_value()) << "the row of the command format is malformed";
   return *std::move(format);
-}
-
-Mvcc::UnfinishedMark UnfinishedMarkOf(const ClusterFormat& format) {
-  Mvcc::UnfinishedMark mark;
-  if (format.number >= kWorkLimitFormat) return mark;
-  mark.set.Put(kFormatRow, EncodeUnfinishedFormatRow(format));
-  if (format.number == ClusterFormat().number) {
-    mark.clear.Delete(kFormatRow);
-  } else {
-    mark.clear.Put(kFormatRow, EncodeFormatRow(format));
-  }
-  return mark;
 }
 
 }  // namespace regent::storage

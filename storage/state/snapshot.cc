@@ -7,7 +7,6 @@
 #include "api/contract/status_macros.h"
 #include "raft/configuration.h"
 #include "storage/cluster/configuration_row.h"
-#include "storage/cluster/format_row.h"
 #include "storage/disk/crc32c.h"
 #include "storage/disk/hex.h"
 #include "storage/engine/keys.h"
@@ -70,14 +69,8 @@ absl::StatusOr<SnapshotFacts> ReadSnapshotFacts(const Engine& engine) {
 }
 
 absl::StatusOr<SnapshotFacts> MakeSnapshot(Engine& engine, const std::string& folder) {
-  REGENT_ASSIGN_OR_RETURN(
-      const RowValues rows,
-      engine.Checkpoint(folder, {std::string(kCountersRow), std::string(kConfigurationRow), std::string(kFormatRow)}));
-  if (IsUnfinishedFormatRow(rows[2].value_or(""))) {
-    return absl::UnavailableError(
-        "the store is in the middle of a large change of leased keys, which members of earlier "
-        "versions could not take over: try again");
-  }
+  REGENT_ASSIGN_OR_RETURN(const RowValues rows,
+                          engine.Checkpoint(folder, {std::string(kCountersRow), std::string(kConfigurationRow)}));
   return ParseFacts(rows[0], rows[1]);
 }
 

@@ -41,7 +41,6 @@ inline constexpr size_t kSnapshotFilesMax = 100'000;
 absl::StatusOr<SnapshotFacts> ReadSnapshotFacts(const Engine& engine);
 
 // Copies the store into a new folder while writes continue. Errors: those of ReadSnapshotFacts and Engine::Checkpoint.
-// Unavailable: earlier programs would refuse the copy (format_row.h); a later attempt succeeds.
 absl::StatusOr<SnapshotFacts> MakeSnapshot(Engine& engine, const std::string& folder);
 
 // Lists the files in the folder, sorted by name.

@@ -416,7 +416,6 @@ Machine::Result Machine::Execute(const api::FormatRaiseRequest& request, ApplyOu
   if (request.format > format_.number) {
     format_ = {.number = request.format, .version = request.version};
     mvcc_->batch().Put(kFormatRow, EncodeFormatRow(format_));
-    mvcc_->MarkUnfinishedWith(UnfinishedMarkOf(format_));
     outcome.members_changed = true;
   }
   return ShowMembers();
@@ -546,10 +545,6 @@ void Machine::Load(std::shared_ptr<Engine> engine) {
   alarms_ = LoadAlarms(*engine);
   cluster_.emplace(*engine, *mvcc_);
   format_ = LoadFormat(*engine);
-  Mvcc::UnfinishedMark mark = UnfinishedMarkOf(format_);
-  // The constructor of Mvcc has undone the unfinished entry.
-  if (std::string row; engine->Get(kFormatRow, &row) && IsUnfinishedFormatRow(row)) engine->Write(mark.clear);
-  mvcc_->MarkUnfinishedWith(std::move(mark));
   users_.Load(*engine, options_);
   archive_ = LoadArchive(*engine);
   move_.Load(*engine);

@@ -116,7 +116,7 @@ void ChangeFormat(OutcomeTable& table) {
     MakeFolder(disk);
     const std::string path = std::string(kMember) + "identity";
     std::string lines = LinesOf(disk.Content(path));
-    lines.replace(lines.find("format 1"), 8, "format " + format);
+    lines.replace(lines.find("format 3"), 8, "format " + format);
     Replace(disk, path, WithChecksum(lines));
     const absl::Status status = OpenFolder(disk).status();
     if (absl::IsFailedPrecondition(status) && status.message().find("format version") != std::string::npos) {

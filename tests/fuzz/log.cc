@@ -22,7 +22,7 @@ namespace regent::testing {
 namespace {
 
 constexpr char kFolder[] = "/wal";
-constexpr char kFirst[] = "/wal/0000000000000001.log";
+constexpr char kFirst[] = "/wal/0000000000000001.seg";
 constexpr uint64_t kSeed = 0x5eed;
 constexpr storage::LogIdentity kIdentity{.cluster_id = 1, .node_id = 2};
 

@@ -53,7 +53,6 @@ void Handle(const server::Frame& frame) {
   }
   if (frame.kind == server::FrameKind::kRefusal) return (void)server::DecodeRefusal(frame.payload);
   if (frame.kind == server::FrameKind::kWelcome) return (void)server::DecodeWelcome(frame.payload);
-  if (frame.kind == server::FrameKind::kMembers) return (void)server::DecodeMembers(frame.payload);
   if (frame.kind == server::FrameKind::kKeyedMembers) return (void)server::DecodeKeyedMembers(frame.payload);
   if (frame.kind == server::FrameKind::kRestoredMembers) return (void)server::DecodeRestoredMembers(frame.payload);
   if (frame.kind == server::FrameKind::kJoin) return HandleRequestToJoin(frame.payload);
@@ -61,7 +60,7 @@ void Handle(const server::Frame& frame) {
     const auto note = server::DecodeNote(frame.payload);
     if (!note.ok()) return;
     std::string again;
-    server::AppendNote(again, *note);
+    server::AppendNote(again, *note, frame.payload[0] == 24 ? UINT8_MAX : 0);  // in the same encoding
     const auto second = server::DecodeNote(again);
     if (!second.ok() || *second != *note) std::abort();
     return;

@@ -9,6 +9,7 @@
 #include "server/transport/peer/frame.h"
 #include "server/transport/peer/join_requests.h"
 #include "server/transport/peer/message_codec.h"
+#include "server/transport/peer/note_codec.h"
 #include "tests/server/transport/peer/random_message.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size);
@@ -39,6 +40,21 @@ TEST(FuzzPeerFrame, RequestsToJoinWithChangedBytesDecodeOrFail) {
   for (int i = 0; i < 20'000; ++i) {
     // The target adds the frame's header itself.
     std::string input = std::string(1, static_cast<char>(random() | 1)) + request.substr(server::kFrameHeaderBytes);
+    for (uint64_t changes = random() % 3; changes > 0; --changes) {
+      input[2 + random() % (input.size() - 2)] = static_cast<char>(random());
+    }
+    ASSERT_EQ(LLVMFuzzerTestOneInput(reinterpret_cast<const uint8_t*>(input.data()), input.size()), 0);
+  }
+}
+
+TEST(FuzzPeerFrame, ReportsWithChangedBytesDecodeOrFail) {
+  const server::MemberReport report{
+      .leader = {1},
+      .details = {.silent = {{2}}, .version = "1.0", .copies = {{}}, .witness = server::ReportWitness()}};
+  std::mt19937_64 random(4);
+  for (int i = 0; i < 20'000; ++i) {
+    std::string input{static_cast<char>(random() | 1), '\x05'};
+    server::AppendNote(input, report, i % 2 == 0 ? 0 : UINT8_MAX);
     for (uint64_t changes = random() % 3; changes > 0; --changes) {
       input[2 + random() % (input.size() - 2)] = static_cast<char>(random());
     }

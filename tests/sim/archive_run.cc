@@ -66,25 +66,22 @@ class ArchiveDays {
     site_.prepare = [this, has_old_member, before = site_.prepare](Installation& machine) {
       before(machine);
       machine.flags()["scrub-interval"] = "10s";
-      if (has_old_member && site_.all().size() == 1) machine.traits().command_format = storage::kArchiveFormat - 1;
+      if (has_old_member && site_.all().size() == 1) machine.traits().command_format = storage::kPreviousFormat;
     };
     Installation& first = site_.Init();
     site_.Command(first, absl::StrCat("/set?standbys=", site_.Draw(2)));
     const std::string token = site_.IssueToken(first);
     for (uint64_t more = site_.OneIn(3) ? 3 : 2; more > 0; --more) site_.Join(site_.Add(), token);
     MakeWhole();
-    if (has_old_member) UpgradeAfterRefusal(first);
     if (const absl::Status started = archive_.Start(); !started.ok()) Broken("the start fails: " + started.ToString());
+    if (has_old_member) Upgrade(first);
     archive_.causes().dropped_history = archive_.setup().limits.frozen_for < server::ArchiveOptions().frozen_for;
     site_.RunFor(milliseconds(site_.Draw(site_.OneIn(4) ? 1500 : 10'000)));
   }
 
-  void UpgradeAfterRefusal(Installation& old) {
-    if (old.node() != nullptr) {
-      if (!absl::IsFailedPrecondition(archive_.Start())) Broken("the archive starts beside an older version");
-      archive_.causes().starts = 0;
-      ++counters_.refused_starts;
-    }
+  void Upgrade(Installation& old) {
+    ++counters_.mixed_starts;
+    archive_.causes().disturbed = true;
     old.traits().command_format = storage::NewestCommandFormat();
     old.Restart();
     site_.RunFor(seconds(10));

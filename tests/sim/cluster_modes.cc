@@ -261,7 +261,7 @@ Outcome ArchiveOutcome(const Trial& trial) {
                   {"restarted-undos", c.undo.restarted},
                   {"site-faults", c.site_faults},
                   {"orders", c.orders},
-                  {"refused-starts", c.refused_starts},
+                  {"mixed-starts", c.mixed_starts},
                   {"parted-clones", c.parted_clones},
                   {"full-spools", c.full_spools},
                   {"snapshots", c.snapshots},

@@ -9,7 +9,6 @@
 #include <vector>
 
 #include "server/admin/control_endpoints.h"
-#include "server/admin/status_html.h"
 #include "tests/sim/site.h"
 
 namespace regent::sim {
@@ -32,12 +31,13 @@ class Bell final : public server::Feature {
   }
   server::StatusSection Describe(const server::ClusterStatus& /*status*/, server::StatusForm /*form*/) override {
     const std::string rings = std::to_string(rings_);
-    server::StatusSection section{
-        .text = "Bell: " + rings + "\n",
-        .json_name = "bell",
-        .json = rings,
-        .html = server::html::SectionOfFacts("Bell", server::html::Level::kGood, "on", {{"Rings", rings}})};
-    if (rings_ > 0) section.warnings.push_back({"The <bell> has rung"});
+    server::StatusSection section{.title = "Bell",
+                                  .state = rings,
+                                  .facts = {{"Rings", rings}},
+                                  .brief = rings,
+                                  .json_name = "bell",
+                                  .json = rings};
+    if (rings_ > 0) section.warnings.push_back({.code = "bell", .text = "The <bell> has rung"});
     return section;
   }
 

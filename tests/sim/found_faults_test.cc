@@ -64,18 +64,18 @@ TEST_F(FoundFaults, ADamagedLeaderLetsAnotherMemberSendTheSnapshot) {
 TEST_F(FoundFaults, TheStatusSaysThatNoSoundCopyIsLeft) {
   Build(0);
   Installation &leader = site_.leader(), &behind = *site_.followers()[0], &other = *site_.followers()[1];
-  const auto advises_restore = ::testing::Contains(::testing::HasSubstr("restore the archive or a backup"));
+  const auto advises_restore = ::testing::Contains(::testing::Field(&server::StatusWarning::code, "no_sound_member"));
   behind.SwitchOff();
   other.DamageStore(StoreDamage::kRotten);
   site_.RunFor(seconds(120));
-  EXPECT_THAT(server::WarningTexts(site_.StatusOf(leader).value()), ::testing::Not(advises_restore));
+  EXPECT_THAT(server::ClusterWarnings(site_.StatusOf(leader).value()), ::testing::Not(advises_restore));
   EXPECT_FALSE(site_.LacksSoundCopy());
   leader.DamageStore(StoreDamage::kRotten);
   behind.SwitchOn();
   site_.RunFor(seconds(60));
   EXPECT_TRUE(site_.LacksSoundCopy());
   for (Installation* machine : site_.InOrder())
-    EXPECT_THAT(server::WarningTexts(site_.StatusOf(*machine).value()), advises_restore);
+    EXPECT_THAT(server::ClusterWarnings(site_.StatusOf(*machine).value()), advises_restore);
   behind.Disable();
   site_.RunFor(seconds(15));
   EXPECT_FALSE(site_.LacksSoundCopy()) << "a sound member that does not start is no excuse";

@@ -154,7 +154,8 @@ class PairDays : public SlowPairFaults {
     ExpectService(*one_, milliseconds(500), seconds(65));
     for (Installation* machine : site_.all()) {
       const server::ClusterStatus status = Status(*machine);
-      Expect(!server::IsHighlyAvailable(status) && !server::WarningTexts(status).empty(), "the status hides it");
+      Expect(!server::IsHighlyAvailable(status) && !server::DescribeCluster(status).warnings.empty(),
+             "the status hides it");
       Expect(status.has_pact && status.changes.size() == changes, "the pact has ended");
     }
   }

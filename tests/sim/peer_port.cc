@@ -202,7 +202,8 @@ void PeerPort::Send(std::vector<raft::Message> messages) {
 }
 
 bool PeerPort::Tell(raft::NodeId to, server::PeerNote note) {
-  const size_t bytes = SizeOf(to, [&note](std::string& out) { server::AppendNote(out, note); });
+  const size_t bytes =
+      SizeOf(to, [&](std::string& out) { server::AppendNote(out, note, CommandFormatOf(to).value_or(0)); });
   const bool is_bulk = std::holds_alternative<server::SnapshotPiece>(note);
   return Carry(to, {[from = options_.self, note = std::move(note)](const server::TransportEvents& events) mutable {
                       events.on_note(from, std::move(note));

@@ -123,7 +123,7 @@ TEST_F(RepeatedTerm, NothingIsLostIfTheImagesHaveWrittenNothing) {
   EXPECT_EQ(site_.FindContradiction(), "");
 }
 
-// The limit in docs/reference/limits.md: before all members are upgraded, the two logs look alike.
+// The limit in docs/reference/limits.md: while a cluster is held at a format without fingerprints, the two logs look alike.
 class RepeatedTermBeforeUpgrade : public RepeatedTerm {
  protected:
   void SetUp() override {

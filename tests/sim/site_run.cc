@@ -70,7 +70,7 @@ class BadDays {
   using Sides = std::map<std::pair<uint64_t, uint64_t>, Site::Machines>;
 
   void Build() {
-    const uint8_t format = site_.OneIn(4) && !is_pair_ ? storage::kSparesFormat : storage::NewestCommandFormat();
+    const uint8_t format = site_.OneIn(4) && !is_pair_ ? storage::kPreviousFormat : storage::NewestCommandFormat();
     site_.prepare = [this, format](Installation& machine) {
       machine.flags()["scrub-interval"] = "10s";
       machine.traits().command_format = is_built_ ? storage::NewestCommandFormat() : format;
@@ -84,7 +84,7 @@ class BadDays {
       witness_ = std::make_unique<SiteWitness>(site_, seed_);
       person_.UseWitness(SiteWitness::Place());
     }
-    if (seed_ % kArchiveOneIn == 0 && format >= storage::kArchiveFormat) {
+    if (seed_ % kArchiveOneIn == 0) {
       archive_ = std::make_unique<SiteArchive>(site_, ArchiveSetup{.seed = seed_, .pause = seconds(1)});
       archive_->causes().disturbed = true;
     }

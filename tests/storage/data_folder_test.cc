@@ -95,7 +95,7 @@ TEST(DataFolder, ANewFolderIsClaimedCompletedAndFoundAgain) {
   EXPECT_EQ(*(*folder)->facts(), kFacts);
   EXPECT_EQ(
       disk.Content("/var/regent/member/identity").substr(0, 120),
-      "regent data folder\nformat 1\ncluster 0000000000001234\nnode 000000000000abcd\nincarnation 0000000000000077\n"
+      "regent data folder\nformat 3\ncluster 0000000000001234\nnode 000000000000abcd\nincarnation 0000000000000077\n"
       "name infra 1\ncom");
 }
 

@@ -37,6 +37,13 @@ class LostSegments : public ::testing::Test {
     const auto file = disk_.Open(path, storage::OpenMode::kExisting).value();
     ASSERT_TRUE(file->Truncate(0).ok() && file->SyncData().ok());
   }
+  void UseFormerNames() {
+    opened_.log = nullptr;
+    for (const std::string& path : SegmentPaths(disk_))
+      ASSERT_TRUE(disk_.Rename(path, path.substr(0, path.rfind('.')) + ".log").ok());
+    ASSERT_TRUE(disk_.SyncFolder(kTestFolder).ok());
+    opened_ = OpenLog(disk_, SmallLogOptions());
+  }
   // The log after a power failure.
   absl::StatusOr<storage::RecoveredLog> Recovered(bool keeps_unsynced = false) {
     const auto after = disk_.AfterCrash([keeps_unsynced](const UnsyncedPiece&) { return keeps_unsynced; });
@@ -50,14 +57,12 @@ class LostSegments : public ::testing::Test {
 };
 
 TEST_F(LostSegments, RenamingKeepsAllEntriesAfterACrashAtAnyCall) {
-  ASSERT_THAT(SegmentPaths(disk_), Each(EndsWith(".log")));
-  const std::unique_ptr<storage::FileCheck> scrub = log().Check();
+  UseFormerNames();
   disk_.set_observer([this](uint64_t) {
     for (const bool keeps_unsynced : {false, true}) EXPECT_EQ(Recovered(keeps_unsynced)->last_index.value, kEntries);
   });
   ASSERT_TRUE(log().RenameSegments().ok());
   disk_.set_observer(nullptr);
-  while (scrub->Step().value()) continue;
   for (uint64_t index = kEntries + 1; index <= 2 * kEntries; ++index) Append(index);
   EXPECT_THAT(SegmentPaths(disk_), Each(EndsWith(".seg")));
   EXPECT_EQ(log().FindLostSegment(), "");
@@ -65,6 +70,7 @@ TEST_F(LostSegments, RenamingKeepsAllEntriesAfterACrashAtAnyCall) {
 }
 
 TEST_F(LostSegments, AnEmptyFileUnderTheFormerNameIsNoSegment) {
+  UseFormerNames();
   const std::vector<std::string> former = SegmentPaths(disk_);
   ASSERT_TRUE(log().RenameSegments().ok());
   for (const std::string& path : former) ASSERT_TRUE(disk_.Open(path, storage::OpenMode::kCreateNew).ok());

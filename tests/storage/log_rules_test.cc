@@ -287,11 +287,11 @@ TEST_F(LogRules, LeftoversAreTolerated) {
 TEST_F(LogRules, StrayOlderSegmentsAreIgnoredAndRemovedWithTheFirstRelease) {
   for (uint64_t index = 1; index <= 60; ++index) Append(index, 1, 1, 1000);
   ASSERT_TRUE(opened_.log->Release({30}).ok());
-  const std::string stray = std::string(kTestFolder) + "/0000000000000001.log";
+  const std::string stray = std::string(kTestFolder) + "/0000000000000001.seg";
   ASSERT_NE(SegmentPaths(disk_).front(), stray);
   const auto file = disk_.Open(stray, storage::OpenMode::kCreateNew);
   ASSERT_TRUE(file.ok());
-  ASSERT_GT(SegmentPaths(disk_)[1], std::string(kTestFolder) + "/0000000000000002.log");
+  ASSERT_GT(SegmentPaths(disk_)[1], std::string(kTestFolder) + "/0000000000000002.seg");
   Reopen();
   EXPECT_EQ(opened_.recovered.last_index.value, 60u);
   EXPECT_TRUE(*disk_.Exists(stray));
@@ -307,7 +307,7 @@ TEST_F(LogRules, MissingSegmentsWithATermThatWasSavedAreCorruption) {
 
 TEST_F(LogRules, ASegmentUnderAnotherNameIsCorruption) {
   Append(1, 1, 1);
-  ASSERT_TRUE(disk_.Rename(SegmentPaths(disk_).front(), std::string(kTestFolder) + "/0000000000000002.log").ok());
+  ASSERT_TRUE(disk_.Rename(SegmentPaths(disk_).front(), std::string(kTestFolder) + "/0000000000000002.seg").ok());
   const OpenedLog opened = OpenLog(disk_, options_);
   EXPECT_TRUE(absl::IsDataLoss(opened.status)) << opened.status;
   EXPECT_NE(opened.status.message().find("the header says segment 1"), std::string::npos) << opened.status;

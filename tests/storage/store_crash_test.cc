@@ -178,30 +178,23 @@ TEST(StoreCrash, TheLeaseLinksOfAnIncompleteEntryAreRestored) {
   for (int i = 10; i < 15; ++i) moves.success.push_back(api::PutRequest{.key = "k" + std::to_string(i), .lease = {1}});
   const std::vector<api::WriteRequest> requests = {moves, api::LeaseRevokeRequest{.id = {1}},
                                                    api::LeaseExpiryRequest{.ids = {{2}, {1}}}};
-  for (const uint8_t format : {kSparesFormat, kWorkLimitFormat}) {
-    for (const api::WriteRequest& request : requests) {
-      size_t crashes = 0, refusals = 0;
-      for (size_t batches = 1;; ++batches, ++crashes) {
-        Store store(kSmallChunks);
-        ASSERT_TRUE(store.Apply(api::FormatRaiseRequest{.format = format, .version = "1.2"}).ok());
-        ASSERT_TRUE(store.Grant(1).ok() && store.Grant(2).ok());
-        for (int i = 0; i < 18; ++i) store.Put("k" + std::to_string(i), "", i % 3);
-        ASSERT_TRUE(store.machine().Flush().ok());
-        const std::map<std::string, std::string> before = store.Rows();
-        const raft::Index applied = store.machine().applied();
-        ASSERT_TRUE(store.Apply(request).ok());
-        store.engine().FlushBatches(batches);
-        // Earlier programs take the first byte for the format.
-        refusals += store.engine().GetPersisted(kFormatRow)->front() > format ? 1 : 0;
-        store.Crash();
-        EXPECT_EQ(store.Rows()[std::string(kFormatRow)], before.at(std::string(kFormatRow)));
-        ExpectLinksAreRight(store);
-        if (store.machine().applied() != applied) break;
-        ASSERT_TRUE(store.Rows() == before) << "crash after batch " << batches;
-      }
-      EXPECT_GE(crashes, 2u);
-      EXPECT_EQ(refusals, format < kWorkLimitFormat ? crashes : 0);
+  for (const api::WriteRequest& request : requests) {
+    size_t crashes = 0;
+    for (size_t batches = 1;; ++batches, ++crashes) {
+      Store store(kSmallChunks);
+      ASSERT_TRUE(store.Grant(1).ok() && store.Grant(2).ok());
+      for (int i = 0; i < 18; ++i) store.Put("k" + std::to_string(i), "", i % 3);
+      ASSERT_TRUE(store.machine().Flush().ok());
+      const std::map<std::string, std::string> before = store.Rows();
+      const raft::Index applied = store.machine().applied();
+      ASSERT_TRUE(store.Apply(request).ok());
+      store.engine().FlushBatches(batches);
+      store.Crash();
+      ExpectLinksAreRight(store);
+      if (store.machine().applied() != applied) break;
+      ASSERT_TRUE(store.Rows() == before) << "crash after batch " << batches;
     }
+    EXPECT_GE(crashes, 2u);
   }
 }
 

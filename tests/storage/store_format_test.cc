@@ -51,18 +51,11 @@ TEST(StoreFormat, AnOlderProgramStopsAtANewerCommandInItsLog) {
   EXPECT_DEATH((void)store.Apply(RaiseTo(2)), "entry 1 needs command format 2, but this program reads formats up to 1");
 }
 
-#ifdef REGENT_STORE_ROCKSDB
-TEST(StoreFormat, AStoreThatOlderMembersWouldRefuseIsNotCopied) {
-  const std::string folder = ::testing::TempDir() + "unfinished-entry";
-  std::filesystem::remove_all(folder);
-  std::filesystem::create_directories(folder);
-  const std::shared_ptr<Engine> engine = OpenRocksEngine(folder + "/store", 1, {}).value();
-  Batch batch;
-  batch.Put(kFormatRow, EncodeUnfinishedFormatRow({.number = 5, .version = "5.0.0"}));
-  engine->Write(batch);
-  EXPECT_EQ(MakeSnapshot(*engine, folder + "/copy").status().code(), absl::StatusCode::kUnavailable);
+TEST(StoreFormat, TheRowThatACrashOfAnEarlierReleaseLeftIsRead) {
+  const auto format = ParseFormatRow("\006that can finish an interrupted entry, after format 5 of 5.0.0").value();
+  EXPECT_EQ(format.number, 5);
+  EXPECT_EQ(format.version, "5.0.0");
 }
-#endif
 
 }  // namespace
 }  // namespace regent::storage

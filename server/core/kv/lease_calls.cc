@@ -54,7 +54,7 @@ void LeaseCalls::Tick(uint64_t leases_max) {
   keeper_.Tick(replica_.driver.leader() != 0);
   if (const std::optional<raft::Term> term = LedTerm()) {
     ReadLog(*term);
-    // In a live move, the source may take renewals.
+    // In a live move, the source may take renewals. In a held older format, the refused checkpoints would delay renewals.
     if (replica_.applier.command_format() >= storage::kLeaseCheckpointsFormat &&
         replica_.seams.state_machine.move_record() == nullptr)
       keeper_.MakeCheckpoints([this](api::LeaseId id) { return revocations_.MayRevoke(id); });
@@ -280,14 +280,12 @@ void LeaseCalls::Answer(raft::NodeId from, const LeaseQuestion& question) {
                           transport.Tell(from, std::move(answer));
                         });
   }
-  const bool keys = question.kind == LeaseQuestion::Kind::kTimeToLiveAndKeys;
-  TryTimeToLive(question.lease, keys, Deadline(),
+  TryTimeToLive(question.lease, /*keys=*/false, Deadline(),
                 [&transport, from, answer](absl::StatusOr<api::LeaseTimeToLiveResult> result) mutable {
                   answer.outcome = OutcomeOf(result.status());
                   if (result.ok()) {
                     answer.ttl = result->ttl;
                     answer.granted_ttl = result->granted_ttl;
-                    answer.keys = std::move(result->keys);
                   }
                   transport.Tell(from, std::move(answer));
                 });

@@ -16,7 +16,6 @@ namespace regent::server {
 namespace {
 
 constexpr Duration kPublishAgain = std::chrono::seconds(1);
-constexpr uint8_t kKeysFormat = 2;  // the command format that has keys
 
 // A member that does not vote yet is a learner for a new member.
 std::vector<api::Member> AsLearners(std::vector<api::Member> members) {
@@ -145,10 +144,9 @@ void Directory::Publish() {
   const api::Member* const own = FindMember(cluster->members, options.member_id);
   if (publishing_ || replica_.stopping.load() || own == nullptr) return;
   const bool same_folder = options.incarnation == 0 || own->incarnation == options.incarnation;
-  const bool can_publish_key = replica_.applier.command_format() >= kKeysFormat;
   const bool key_is_known = std::any_of(cluster->members.begin(), cluster->members.end(),
                                         [&options](const api::Member& member) { return member.key == options.key; });
-  const std::string key = own->key.empty() && can_publish_key && !key_is_known ? options.key : "";
+  const std::string key = own->key.empty() && !key_is_known ? options.key : "";
   std::string name = options.name;  // with as many suffixes as the member has got
   while (name.size() < std::min(own->name.size(), kJoinNameBytesMax)) name = WithSuffix(name, options.key);
   name = name == own->name || own->name == WithSuffix(options.name, options.key) ? own->name : options.name;

@@ -89,8 +89,8 @@ absl::Status CheckPromotion(const JoinFacts& facts, const api::MemberJoinRequest
 absl::Status NameInUse(const std::string& name) {
   return absl::AlreadyExistsError(
       absl::StrCat("the cluster has a member with the name ", name,
-                   ", which works or worked a few seconds ago. If this is the same machine, try again in 10 seconds; "
-                   "otherwise choose another name with --name"));
+                   ", which works or worked a few seconds ago. If that is another machine, choose another name with "
+                   "--name"));
 }
 
 }  // namespace

@@ -1,9 +1,9 @@
 #include "server/core/replica/command_format.h"
 
 #include <algorithm>
+#include <format>
 #include <utility>
 
-#include "absl/strings/str_cat.h"
 #include "api/contract/hexadecimal.h"
 #include "glog/logging.h"
 #include "raft/planted_bug.h"
@@ -21,13 +21,10 @@ constexpr Duration kProgressRetry = std::chrono::seconds(10);
 absl::Status CheckCommandFormat(std::string_view command, uint8_t cluster_format) {
   const uint8_t needed = storage::FormatOf(command);
   if (needed <= cluster_format) return absl::OkStatus();
-  const char* const advice = cluster_format < storage::kOldestKeptFormat
-                                 ? "upgrade all members, then try again"
-                                 : "upgrade all members and run regent set upgrade=finish, then try again. After that, "
-                                   "no node can go back to the previous release";
-  return absl::FailedPreconditionError(absl::StrCat("regent: the request needs command format ", int{needed},
-                                                    ", but the cluster has format ", int{cluster_format}, ": ",
-                                                    advice));
+  return absl::FailedPreconditionError(std::format(
+      "regent: the request needs command format {}, but the cluster has format {}: upgrade all members and run regent "
+      "set upgrade=finish, then try again. After that, no node can go back to the previous release",
+      needed, cluster_format));
 }
 
 CommandFormat::CommandFormat(Self self, Transport& transport, const RaftDriver& driver, const Applier& applier,
@@ -48,7 +45,7 @@ void CommandFormat::Tick(MonotonicTime now, absl::FunctionRef<Cluster()> read_cl
   const Cluster cluster = read_cluster();
   UpgradeFacts facts = Observe(cluster);
   CountTime(facts, passed);
-  if (proposing_ || (!knows_choice && facts.format >= storage::kOldestKeptFormat)) return;
+  if (proposing_ || (!knows_choice && facts.format > storage::kNewStoreFormatMax)) return;
   facts.unsaved = count_.unsaved;
   const UpgradeStep step = NextUpgradeStep(facts);
   if (const auto* raise = std::get_if<RaiseFormat>(&step)) Raise(raise->to);
@@ -58,6 +55,7 @@ void CommandFormat::Tick(MonotonicTime now, absl::FunctionRef<Cluster()> read_cl
 
 UpgradeFacts CommandFormat::Observe(const Cluster& cluster) const {
   UpgradeFacts facts{.format = applier_.command_format(),
+                     .own = self_.readable,
                      .readable = cluster.readable_by_spares,
                      .record = cluster.record,
                      .term = {driver_.term()},
@@ -89,7 +87,8 @@ void CommandFormat::CountTime(const UpgradeFacts& facts, Duration passed) {
 void CommandFormat::Raise(uint8_t format) {
   proposing_ = true;
   LOG(INFO) << "all members can read a newer command format: raising the cluster to it" << Field("format", int{format});
-  propose_(api::FormatRaiseRequest{.format = format, .version = self_.version}, [this](const absl::Status& status) {
+  const std::string version = format == self_.readable ? self_.version : std::string(storage::kPreviousVersion);
+  propose_(api::FormatRaiseRequest{.format = format, .version = version}, [this](const absl::Status& status) {
     proposing_ = false;
     LOG_IF(WARNING, !status.ok()) << "failed to raise the command format" << Field("error", status.ToString());
   });
@@ -111,11 +110,17 @@ void CommandFormat::Save(const storage::UpgradeProgress& progress, int64_t time_
 
 absl::Status CommandFormat::CheckPeer(raft::NodeId peer, uint8_t readable) const {
   const uint8_t current = applier_.command_format();
-  if (readable >= current) return absl::OkStatus();
-  return absl::FailedPreconditionError(absl::StrCat("member ", Hexadecimal(peer.value), " reads command formats up to ",
-                                                    int{readable}, ", but the cluster has format ", int{current},
-                                                    ": start that member with Regent ", self_.version,
-                                                    " or a later version"));
+  if (readable < current) {
+    return absl::FailedPreconditionError(
+        std::format("member {} reads command formats up to {}, but the cluster has format {}: start that member with "
+                    "Regent {} or a later version",
+                    Hexadecimal(peer.value), readable, current, self_.version));
+  }
+  if (readable >= OldestFormatBeside(self_.readable)) return absl::OkStatus();
+  return absl::FailedPreconditionError(
+      std::format("member {} runs a release before {}, which cannot work with this one: first upgrade all nodes to {}, "
+                  "or stop all nodes and start them with Regent {}",
+                  Hexadecimal(peer.value), storage::kPreviousVersion, storage::kPreviousVersion, self_.version));
 }
 
 }  // namespace regent::server

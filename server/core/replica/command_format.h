@@ -6,16 +6,20 @@
 //     carry. Without the row it is 1.
 //  2. The driver refuses requests that need a newer format than the cluster has. Their clients get an error. The member
 //     that the client has called decides: if it has applied the raise, that is committed, even if the leader's store lags.
-//  3. When members connect, each one announces the newest format that it can read (server/transport/peer/hello.h). A member that
-//     announces none reads format 1.
+//     While the store is new, the driver holds such requests instead, because the first leader raises the format at once.
+//  3. When members connect, each one announces the newest format that it can read (server/transport/peer/hello.h).
 //  4. The leader raises the cluster's format when all members of the configuration have announced the new one on a
 //     connection that is open now: voters, learners, and members that are being added. A member that is not connected
 //     holds the format back. So does a spare with an older program, unless it is lost: it could not replace a member
-//     any more. After an upgrade, the leader also waits for the rollback period (upgrade_rules.h). The raise is itself
-//     a command of the new format.
-//  5. From then on, a member refuses connections with peers that cannot read the format, in both directions. Both sides
-//     log the reason.
+//     any more. The leader also waits for the rollback period. A cluster that has not even the format of the previous
+//     release waits for neither (upgrade_rules.h). The raise is itself a command of the new format.
+//  5. A member refuses connections with peers that cannot read the cluster's format or that of the previous release, in
+//     both directions. Both sides log the reason.
 //  6. The format never falls. An older program that finds a newer format in its data directory does not start.
+//
+// So the rest of the program asks for the format only before it writes or sends what the previous release cannot read.
+// An operator may have told that release to hold a still older format. Rule 2 then keeps the log readable, the features
+// that need newer commands fail, and the status says how to end the hold.
 //
 // One case remains: a leader that has not applied the raise yet, for example right after its restart, still accepts an
 // older program and may send it the raise. That program stops with an error that names the format. Nothing is lost: the

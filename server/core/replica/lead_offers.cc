@@ -1,14 +1,12 @@
 #include "server/core/replica/lead_offers.h"
 
 #include "raft/quorum.h"
-#include "storage/disk/formats.h"
 
 namespace regent::server {
 
 bool LeadOffers::MayOffer() const {
   const uint64_t self = replica_.options.member_id, leader = replica_.driver.leader();
   return leader != 0 && leader != self && !replica_.stopping.load() &&
-         replica_.applier.command_format() >= storage::kOffersFormat &&
          raft::IsVoter(replica_.driver.configuration(), {self});
 }
 

@@ -10,6 +10,7 @@
 #include "raft/planted_bug.h"
 #include "raft/quorum.h"
 #include "server/core/replica/command_format.h"
+#include "storage/disk/formats.h"
 #include "storage/state/command.h"
 
 namespace regent::server {
@@ -131,8 +132,10 @@ void RaftDriver::ProposeGathered() {
 }
 
 void RaftDriver::ProposeHere(Request request) {
-  const absl::Status readable = CheckCommandFormat(request.command, applier_.command_format());
-  if (!readable.ok() && !request.raises_format) return Fail(std::move(request), readable);
+  const uint8_t format = applier_.command_format();
+  if (const absl::Status readable = CheckCommandFormat(request.command, format);
+      !readable.ok() && !request.raises_format)
+    return format <= storage::kNewStoreFormatMax ? Hold(std::move(request)) : Fail(std::move(request), readable);
   if (core_.role() != raft::Role::kLeader) {
     if (core_.leader() == raft::kNobody) return Hold(std::move(request));
     forwards_.push_back(std::move(request));

@@ -87,6 +87,7 @@ class RaftDriver {
   // All of the following run on the loop.
   void ProposeHere(Request request);
   void ProposeAgain(Proposal proposal);  // REQUIRES: it has a new sequence, and has kept its command
+  void ProposeHeld();                    // tries the requests again that wait for a leader or a newer format
   bool ReadIndex(raft::ReadId id);
   void OnPersisted(raft::StepId step);
   void OnInstalled(raft::StepId step);
@@ -167,7 +168,6 @@ class RaftDriver {
   void HandCallers();
   void Hold(Request request);
   std::vector<Request> TakeHeld();
-  void ProposeHeld();
   void SendForwards();
   void WatchTransfer();
   void GiveUpLeader();

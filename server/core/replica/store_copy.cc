@@ -6,7 +6,6 @@
 
 #include "api/contract/status_macros.h"
 #include "raft/planted_bug.h"
-#include "storage/disk/formats.h"
 
 namespace regent::server {
 namespace {
@@ -70,9 +69,7 @@ void StoreCopy::Tick() {
   }
 }
 
-bool StoreCopy::IsConnected(raft::NodeId source) const {
-  return seams_.transport.CommandFormatOf(source).value_or(0) >= storage::kRepairsFormat;
-}
+bool StoreCopy::IsConnected(raft::NodeId source) const { return seams_.transport.ConnectedSince(source).has_value(); }
 
 void StoreCopy::OnArrived(const raft::Message& message) {
   const auto& copy = std::get<raft::InstallSnapshot>(message.body);

@@ -19,14 +19,20 @@ bool HasGoneBack(const UpgradeFacts& facts) {
 
 }  // namespace
 
+uint8_t OldestFormatBeside(uint8_t own) { return std::min(own, storage::kPreviousFormat); }
+
 UpgradeStep NextUpgradeStep(const UpgradeFacts& facts) {
+  using enum storage::UpgradeChoice::Kind;
   const storage::UpgradeProgress& saved = facts.record.progress;
   const uint8_t next = facts.ReadableByAll();
   const storage::UpgradeChoice::Kind choice = facts.record.choice.AppliedTo(next);
-  const bool may_rise = next > facts.format && choice != storage::UpgradeChoice::Kind::kHold;
-  const bool is_new = facts.format < storage::kOldestKeptFormat;
-  if (may_rise && (is_new || choice == storage::UpgradeChoice::Kind::kFinish)) return RaiseFormat{next};
-  if (is_new) return KeepFormat();
+  if (const uint8_t oldest = OldestFormatBeside(facts.own); facts.format < oldest) {
+    if (choice == kHold) return KeepFormat();
+    const bool is_new = facts.format <= storage::kNewStoreFormatMax;
+    return RaiseFormat{is_new && !facts.HasNodeBelow(facts.own) ? facts.own : oldest};
+  }
+  const bool may_rise = next > facts.format && choice != kHold;
+  if (may_rise && choice == kFinish) return RaiseFormat{next};
 
   const bool has_begun = saved.format > facts.format;
   if (has_begun && HasGoneBack(facts)) return storage::UpgradeProgress();

@@ -7,7 +7,9 @@
 //     that went back was the leader, the next leader infers it: each leader of a new release writes its term into the
 //     record, so a term that is missing there had a leader of an old release, or one that failed at once.
 //  4. An operator can hold the old format beyond the period, or finish the period early.
-//  5. A cluster with a format below kOldestKeptFormat has no period, because it is new.
+//  5. A cluster with a format below that of the previous release waits neither for the period nor for silent nodes. A
+//     new store gets the leader's format, unless a node runs the previous release. Any other store gets the format of
+//     the previous release, which every node that may connect can read. A hold still applies.
 //
 // All functions are pure.
 #pragma once
@@ -25,6 +27,7 @@ namespace regent::server {
 // What the leader knows. It has applied an entry of its own term.
 struct UpgradeFacts {
   uint8_t format = 1;             // of the cluster
+  uint8_t own = 1;                // the newest format that the leader reads
   std::vector<uint8_t> readable;  // the newest format of each node, with the leader; 0: the node is silent
   storage::UpgradeRecord record;
   raft::Term term;
@@ -45,6 +48,9 @@ struct RaiseFormat {
 };
 // UpgradeProgress: the leader saves it.
 using UpgradeStep = std::variant<KeepFormat, storage::UpgradeProgress, RaiseFormat>;
+
+// The lowest format that a node must read to work with a program that reads `own`. Tests play older programs, too.
+uint8_t OldestFormatBeside(uint8_t own);
 
 UpgradeStep NextUpgradeStep(const UpgradeFacts& facts);
 

@@ -77,8 +77,7 @@ class CutoverDriver {
     const SourceSurvey& survey = surveyor_.Take(record_);
     if (context_.state() != record_->state) return true;
     is_reached_ = survey.member.has_value();
-    SourceEvaluation evaluation =
-        EvaluateSource(survey, *record_, context_.Seconds(), context_.ReadsFindings(), context_.options.mutants);
+    SourceEvaluation evaluation = EvaluateSource(survey, *record_, context_.Seconds(), context_.options.mutants);
     MoveFacts facts{.state = record_->state, .survey = evaluation.facts, .is_kine = record_->source.is_kine};
     const bool is_unanimous = Publish(survey, evaluation, users_before);
     if (facts.survey.has_value()) facts.survey->is_unanimous = is_unanimous;

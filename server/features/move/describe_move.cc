@@ -8,7 +8,6 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "server/admin/describe.h"
-#include "server/admin/status_html.h"
 #include "server/base/runtime/json_object.h"
 #include "server/base/runtime/printable.h"
 #include "server/base/runtime/time_text.h"
@@ -106,22 +105,17 @@ std::vector<std::pair<std::string, std::string>> MoveFactTexts(const storage::Mo
 
 }  // namespace
 
-StatusSection DescribeMove(const storage::MoveRecord* move, StatusForm form) {
-  StatusSection section{.json_name = "move", .json = "null"};
-  if (move == nullptr) return section;
-  for (std::string& text : MoveWarnings(*move, KeyNames::kHidden)) section.warnings.push_back({std::move(text)});
-  if (form == StatusForm::kJson) {
-    section.json = MoveJson(*move, KeyNames::kHidden);
-    return section;
-  }
-  if (form == StatusForm::kText) {
-    section.text = MoveLines(*move, KeyNames::kHidden);
-    return section;
-  }
-  html::Level level = section.warnings.empty() ? html::Level::kGood : html::Level::kWarning;
-  if (MoveDiffers(*move)) level = html::Level::kBad;
-  section.html = html::SectionOfFacts(AboutSource(*move, "Move from etcd"), level, MovePhaseText(*move),
-                                      MoveFactTexts(*move, KeyNames::kHidden));
+StatusSection DescribeMove(const storage::MoveRecord* move) {
+  if (move == nullptr) return {.json_name = "move", .json = "null"};
+  StatusSection section{.title = "Move",
+                        .state = MovePhaseText(*move),
+                        .facts = MoveFactTexts(*move, KeyNames::kHidden),
+                        .json_name = "move",
+                        .json = MoveJson(*move, KeyNames::kHidden)};
+  for (std::string& text : MoveWarnings(*move, KeyNames::kHidden))
+    section.warnings.push_back({.code = "migration", .text = std::move(text)});
+  section.severity = section.warnings.empty() ? Severity::kGood : Severity::kWarning;
+  if (MoveDiffers(*move)) section.severity = Severity::kBad;
   return section;
 }
 
@@ -214,9 +208,7 @@ std::vector<std::string> MoveWarnings(const storage::MoveRecord& move, KeyNames 
 }
 
 std::string MoveLines(const storage::MoveRecord& move, KeyNames names) {
-  std::string text = "Move: " + MovePhaseText(move) + "\n";
-  for (const auto& [label, value] : MoveFactTexts(move, names)) absl::StrAppend(&text, "  ", label, ": ", value, "\n");
-  return text;
+  return StatusSection{.title = "Move", .state = MovePhaseText(move), .facts = MoveFactTexts(move, names)}.Text();
 }
 
 std::string MoveJson(const storage::MoveRecord& move, KeyNames names) {

@@ -10,7 +10,7 @@
 #include <string_view>
 #include <vector>
 
-#include "server/admin/status_section.h"
+#include "server/admin/status_document.h"
 #include "server/base/runtime/metrics.h"
 #include "storage/cluster/move_rows.h"
 
@@ -25,7 +25,7 @@ inline constexpr char kRemainingFence[] = "fence";
 enum class KeyNames : uint8_t { kHidden, kShown };
 
 // The move's section of the cluster's status. `move` is null if there is no move.
-StatusSection DescribeMove(const storage::MoveRecord* move, StatusForm form);
+StatusSection DescribeMove(const storage::MoveRecord* move);
 void SetMoveGauges(const storage::MoveRecord& move, Metrics& metrics);  // sets the metrics regent_move_*
 
 // Replaces each "etcd" in a fixed sentence with "kine", if that is the source.

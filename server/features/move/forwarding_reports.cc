@@ -34,7 +34,7 @@ uint64_t ForwardingReports::DigestOf(const api::RangeRequest& request, const api
 
 void ForwardingReports::OnRenewal(api::LeaseId id) {
   const MutexLock lock(mutex_);
-  if (context_.ReadsFindings() && leases_.size() < kReportedPutsMax) leases_.insert(id.value);
+  if (leases_.size() < kReportedPutsMax) leases_.insert(id.value);
 }
 
 void ForwardingReports::OnWrite(const api::WriteResult& result) {

@@ -70,7 +70,7 @@ std::optional<uint64_t> PublishedLimit(const storage::SettingMap& settings, uint
 std::vector<std::string> MembersWithLess(uint64_t bytes, const ClusterStatus& cluster, const MoveContext& context,
                                          const storage::SettingMap& settings) {
   const auto self = std::ranges::find(cluster.members, cluster.member_id, &MemberStatus::id);
-  const bool has_settings = self != cluster.members.end() && context.command_format() >= storage::kTextSettingsFormat;
+  const bool has_settings = self != cluster.members.end();
   std::vector<std::string> names;
   for (const MemberStatus& member : cluster.members) {
     const uint64_t usual = has_settings && member.version == self->version ? api::kMaxRequestBytesDefault : UINT64_MAX;
@@ -111,7 +111,7 @@ absl::Status CheckRequestLimits(MoveJob& job, const LargestValue& largest) {
 
 std::optional<api::SettingRequest> FindLimitSetting(const MoveContext& context) {
   const std::shared_ptr<const storage::SettingMap> settings = context.limit_settings.Load();
-  if (settings == nullptr || context.command_format() < storage::kTextSettingsFormat) return std::nullopt;
+  if (settings == nullptr) return std::nullopt;
   const uint64_t self = context.node.CurrentHeader().member_id;
   const bool is_needed =
       context.state().phase != storage::MovePhase::kNone && context.max_request_bytes != api::kMaxRequestBytesDefault;

@@ -17,7 +17,6 @@
 #include "server/healing/health/cluster_status.h"
 #include "storage/cluster/healing_records.h"
 #include "storage/disk/files.h"
-#include "storage/disk/formats.h"
 #include "storage/mvcc/published.h"
 #include "storage/state/move_commands.h"
 #include "storage/state/state_machine.h"
@@ -39,8 +38,7 @@ struct MoveParts {
   uint64_t seed = 0;               // for random numbers
   std::function<uint64_t()> rank;  // this member's position among all members, ordered by ID
   std::function<double()> unix_seconds;
-  std::function<uint8_t()> command_format;  // the cluster's current format (storage/disk/formats.h)
-  std::function<bool()> has_archive;        // whether a continuous backup is set up, which rules out copying a source
+  std::function<bool()> has_archive;  // whether a continuous backup is set up, which rules out copying a source
   // Call these two only on the raft loop. `led_term` returns the term in which this member leads, or 0. Other threads
   // reach `propose` through MoveContext::Propose.
   std::function<uint64_t()> led_term;
@@ -58,10 +56,7 @@ struct MoveContext : MoveParts {
     return found != nullptr ? found : none;
   }
   storage::MoveState state() const { return record()->state; }
-  int64_t revision() const { return store.view()->revision().value; }  // of the local store
-  // Whether all members of Regent are new enough to decode two additions to the move's commands: the results of
-  // inspecting the source (storage::SourceFinding), and the renewed leases in a storage::MoveReport.
-  bool ReadsFindings() const { return command_format() >= storage::kFindingsFormat; }
+  int64_t revision() const { return store.view()->revision().value; }       // of the local store
   int64_t Seconds() const { return static_cast<int64_t>(unix_seconds()); }  // the Unix time
 
   // Proposes a command to Raft's log. `term`: the only term in which the command may take effect; 0: any term.

@@ -121,7 +121,7 @@ bool MoveEndpoints::AwaitEvaluation(Duration timeout) {
   const auto is_evaluated = [this] {
     record_ = context_.record();
     const storage::MoveEvidence& evidence = record_->evidence;
-    return record_->state.phase == MovePhase::kNone || !context_.ReadsFindings() ||
+    return record_->state.phase == MovePhase::kNone ||
            (evidence.evaluated == record_->state && evidence.evaluated_source == DigestOfSource(record_->source));
   };
   return job_.WaitUntil(is_evaluated, context_.node.HasLeader() ? timeout : Duration::zero()).ok();
@@ -315,7 +315,7 @@ MoveEndpoints::Result MoveEndpoints::SwitchWithoutSource(const HttpRequest& requ
                          "and run: regent move finish")));
 }
 
-// The last survey is up to two seconds old. False: the leader has not answered in time, as those up to version 0.3.0 never do.
+// The last survey is up to two seconds old. False: the leader has not answered in time.
 absl::StatusOr<bool> MoveEndpoints::SurveyAgain() {
   REGENT_RETURN_IF_ERROR(
       job_.Propose(storage::MoveCommand(storage::MoveKind::kCheck, record_->state, record_->quiet_seconds)));

@@ -48,14 +48,6 @@ storage::MoveEvidence MoveLead::Evidence(const MoveContext& context) {
   for (const std::string& problem : notes_.problems) {
     if (evidence.problem.empty()) evidence.problem = problem;
   }
-  if (!context.ReadsFindings()) {
-    const auto warning = std::ranges::find_if(evidence.findings, &storage::SourceFinding::warns);
-    if (evidence.problem.empty() && warning != evidence.findings.end()) evidence.problem = warning->text;
-    evidence.evaluated = {};
-    evidence.findings.clear();
-    evidence.voters.clear();
-    evidence.quota_bytes = evidence.evaluated_source = 0;
-  }
   const std::optional<MonotonicTime> since = notes_.writers.watched_since();
   evidence.watched_since = since.has_value() ? seconds_of(*since) : 0;
   evidence.direct_writes.clear();

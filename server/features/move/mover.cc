@@ -18,8 +18,8 @@ std::shared_ptr<MoveLead> Mover::lead() {
   return lead_;
 }
 
-StatusSection Mover::Describe(const ClusterStatus& /*status*/, StatusForm form) {
-  return DescribeMove(context_.store.move_record().get(), form);
+StatusSection Mover::Describe(const ClusterStatus& /*status*/, StatusForm /*form*/) {
+  return DescribeMove(context_.store.move_record().get());
 }
 
 void Mover::RefreshGauges() { SetMoveGauges(*context_.record(), metrics_); }

@@ -58,7 +58,7 @@ class Evaluate {
     if (survey.member.has_value()) fences_ = FencesIn(survey.member->alarms, record);
   }
 
-  SourceEvaluation Run(int64_t now, bool reports_renewals) {
+  SourceEvaluation Run(int64_t now) {
     EvaluateCertificate(now);
     EvaluateReach();
     if (record_.state.TakesCopies() && !record_.state.IsIncomplete() && survey_.lag_ms > kLagWarningMilliseconds) {
@@ -69,7 +69,7 @@ class Evaluate {
       EvaluateMembers();
       Is(MovePhase::kServing) || Is(MovePhase::kLeaving) ? EvaluateRaisedFence() : EvaluateAlarms();
       if (Is(MovePhase::kLeaving)) EvaluateRestore();
-      EvaluateLeases(reports_renewals);
+      EvaluateLeases();
       EvaluatePermissions();
     }
     return {.findings = findings_, .facts = Facts()};
@@ -241,7 +241,7 @@ class Evaluate {
     }
   }
 
-  void EvaluateLeases(bool reports_renewals) {
+  void EvaluateLeases() {
     if (survey_.direct_leases.empty() || PLANTED(mutants_.trusts_leases)) return;
     std::vector<std::string> ids, keys;
     for (const DirectLease& lease : survey_.direct_leases) {
@@ -253,7 +253,6 @@ class Evaluate {
     const char* advice =
         "After a switch, two clients could hold its lock. Point it at this cluster. If it has stopped, wait for the "
         "end of the lease, or run etcdctl lease keep-alive --once ID against this cluster.";
-    if (!reports_renewals) advice = "Forwarded renewals look the same until all nodes are upgraded.";
     if (Is(MovePhase::kServing))
       advice = "This cluster renews it, too, until the move is finished. Stop that client, or etcd.";
     Add("renewals", Is(MovePhase::kServing) ? Weight::kWarnsAndStops : Weight::kStops,
@@ -294,8 +293,8 @@ class Evaluate {
 }  // namespace
 
 SourceEvaluation EvaluateSource(const SourceSurvey& survey, const storage::MoveRecord& record, int64_t now,
-                                bool reports_renewals, const MoveMutants& mutants) {
-  return Evaluate(survey, record, mutants).Run(now, reports_renewals);
+                                const MoveMutants& mutants) {
+  return Evaluate(survey, record, mutants).Run(now);
 }
 
 bool IsOneCluster(const std::vector<SurveyedUrl>& urls) { return FindSplit(urls).empty(); }

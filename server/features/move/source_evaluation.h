@@ -80,9 +80,9 @@ struct SourceEvaluation {
 };
 
 // Returns the findings of `survey` for the move in `record`, and the facts from which the next step is chosen. `now`:
-// Unix seconds. `reports_renewals`: all members of Regent are new enough to report the renewals that they forward.
+// Unix seconds.
 SourceEvaluation EvaluateSource(const SourceSurvey& survey, const storage::MoveRecord& record, int64_t now,
-                                bool reports_renewals = true, const MoveMutants& mutants = {});
+                                const MoveMutants& mutants = {});
 
 // Whether the URLs that answer lead to distinct members, which agree on the cluster ID and on the voters.
 bool IsOneCluster(const std::vector<SurveyedUrl>& urls);

@@ -60,8 +60,7 @@ void SourceLeases::Begin(const storage::MoveRecord& record, MonotonicTime until)
   if (std::exchange(check_, record.check) != record.check || (is_new && Is(MovePhase::kLeaving))) ttls_.clear();
   is_checking_ = Is(MovePhase::kFollowing) && record.check > record.evidence.checked;
   until_ = until;
-  const bool is_upgraded = !std::exchange(has_reports_, context_.ReadsFindings()) && has_reports_;
-  if (Is(MovePhase::kLeaving) || is_upgraded) lead_.With([](MoveNotes& notes) { notes.renewals = {}; });
+  if (Is(MovePhase::kLeaving)) lead_.With([](MoveNotes& notes) { notes.renewals = {}; });
 }
 
 template <typename Result, typename Take>

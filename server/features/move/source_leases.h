@@ -61,9 +61,8 @@ class SourceLeases {
   MonotonicTime since_, until_;  // when the move entered state_; the deadline of Begin
   int64_t check_ = 0;
   bool is_checking_ = false;
-  bool has_reports_ = context_.ReadsFindings();  // all members report the renewals that they forward
-  storage::LeaseTtls ttls_;                      // the granted TTLs of etcd's leases
-  std::set<int64_t> renewed_;                    // the leases that this class has renewed on etcd in state_
+  storage::LeaseTtls ttls_;    // the granted TTLs of etcd's leases
+  std::set<int64_t> renewed_;  // the leases that this class has renewed on etcd in state_
   size_t next_sample_ = 0;
 };
 

@@ -5,17 +5,14 @@
 namespace regent::server {
 
 void UndoEndpoint::AddRoutes(Routes& routes) {
-  for (const char* path : {kUndoPath, kFormerUndoPath})
-    routes.Add({"GET, POST", path, [this](const HttpRequest& request, HttpDone done) { done(Handle(request)); }});
+  routes.Add({"GET, POST", kUndoPath, [this](const HttpRequest& request, HttpDone done) { done(Handle(request)); }});
 }
 
 HttpResponse UndoEndpoint::Handle(const HttpRequest& request) {
   if (request.Query("job").empty()) return HttpResponse::Text(400, "expected ?job=ID; use regent archive undo");
   const MutexLock lock(mutex_);
   if (stopped_) return HttpResponse::Text(503, "the member is stopping");
-  UndoReport report = Report(request);
-  if (request.path == kFormerUndoPath) report.span = {};
-  return {200, {{"Content-Type", "text/plain; charset=utf-8"}}, EncodeUndoReport(report)};
+  return {200, {{"Content-Type", "text/plain; charset=utf-8"}}, EncodeUndoReport(Report(request))};
 }
 
 UndoReport UndoEndpoint::Report(const HttpRequest& request) {

@@ -6,7 +6,7 @@
 //   GET  PATH?job=ID                               polls the job
 //   POST PATH?job=ID&cancel                        cancels the job
 //
-// PATH is kUndoPath or kFormerUndoPath. undo_messages.h defines these, all parameters (UndoFields), and the body of a
+// PATH is kUndoPath. undo_messages.h defines it, all parameters (UndoFields), and the body of a
 // successful response (UndoReport).
 //
 // The client chooses the ID, which is an idempotency key: the client can safely repeat a request whose response was

@@ -25,11 +25,7 @@
 
 namespace regent::server {
 
-// The paths on the control socket. A member of version 0.2.0 serves only kFormerUndoPath, and reports no span. Such a
-// member does not check a plan for safety, and would mistake an order to take back an undo for an order to undo. It
-// does not know kUndoPath, so it cannot run an order that is sent there.
-inline constexpr char kUndoPath[] = "/archive/checked-undo";
-inline constexpr char kFormerUndoPath[] = "/archive/undo";
+inline constexpr char kUndoPath[] = "/archive/checked-undo";  // on the control socket
 inline constexpr size_t kUndoPrefixBytesMax = 4096;
 
 // The keys to bring back: a Kubernetes namespace with its objects, or all keys with a prefix.

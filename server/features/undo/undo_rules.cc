@@ -448,9 +448,9 @@ absl::StatusOr<UndoDecision> UndoRules::Conclude(const UndoKey& archived) {
   if (absent.has_unknown_owner && !object.owners.empty())
     decision.detail = "it stays only if its owner exists, which cannot be checked: " + object.owners[0].kind + " " +
                       object.owners[0].name;
-  if (!object.holds.empty() && object.holds.back().starts_with("the node port"))
+  if (!object.last_node_port.empty())
     decision.detail =
-        "for up to three minutes, the API server may give " + object.holds.back() + " to a new Service, too";
+        "for up to three minutes, the API server may give " + object.last_node_port + " to a new Service, too";
   return decision;
 }
 

@@ -12,7 +12,6 @@
 #include "server/transport/messages/join_limits.h"
 #include "storage/cluster/admissions.h"
 #include "storage/cluster/cluster_settings.h"
-#include "storage/disk/formats.h"
 
 namespace regent::server {
 namespace {
@@ -96,8 +95,8 @@ void Joining::Try(std::shared_ptr<Attempt> attempt) {
     join.replaces = 0;
   }
   // The leader also makes it a spare if no copy is missing.
-  join.as_spare = predecessor == nullptr && replica_.applier.command_format() >= storage::kSparesFormat &&
-                  cluster->healing && !HasRoom({.disk_bytes = attempt->free_bytes}, replica_.log.store_bytes());
+  join.as_spare = predecessor == nullptr && cluster->healing &&
+                  !HasRoom({.disk_bytes = attempt->free_bytes}, replica_.log.store_bytes());
   proposer_.ProposeOwn(join, 0, [this, attempt, inherits = predecessor != nullptr](const absl::Status& status) {
     if (status.ok()) {
       if (inherits) Inherit(attempt->request);

@@ -16,7 +16,6 @@ namespace regent::server {
 namespace {
 
 constexpr Duration kReadInterval = std::chrono::minutes(1);
-constexpr uint8_t kSettingFormat = 2;  // the command format of settings
 constexpr std::string_view kMagic("k8s\0", 4);
 constexpr std::string_view kZoneLabel = "topology.kubernetes.io/zone";
 
@@ -74,8 +73,7 @@ std::optional<std::string> FindZoneLabel(std::string_view object) {
 
 void KubernetesZones::Tick() {
   const MonotonicTime now = replica_.seams.raft_loop.Now();
-  if (busy_ || !leadership_.leads() || replica_.stopping.load() || replica_.applier.command_format() < kSettingFormat)
-    return;
+  if (busy_ || !leadership_.leads() || replica_.stopping.load()) return;
   const std::shared_ptr<const ClusterView> cluster = directory_.view();
   const size_t nodes = cluster->members.size() + cluster->spares.size();
   if (now < next_ && nodes == members_) return;

@@ -10,7 +10,6 @@
 #include "server/healing/placement/availability.h"
 #include "server/healing/placement/pair.h"
 #include "server/transport/messages/join_limits.h"
-#include "storage/disk/formats.h"
 
 namespace regent::server {
 namespace {
@@ -48,8 +47,6 @@ VotersView MemberViews::Voters(const ClusterView& cluster) const {
   for (const raft::NodeId id : ids) {
     const api::Member* const member = FindMember(cluster.members, id.value);
     const MemberReports::Judgement judgement = parts_.reports.Judge(id);
-    // A connected member that reads only command format 1 sends no reports. Its connection has to do.
-    const bool is_old = parts_.replica.seams.transport.CommandFormatOf(id).value_or(kReportsFormat) < kReportsFormat;
     // A member whose data differs should not vote, but its vote still counts while no standby can take it over.
     const bool differs = std::binary_search(cluster.alarms.begin(), cluster.alarms.end(),
                                             api::AlarmMember{id.value, api::AlarmType::kCorrupt});
@@ -62,7 +59,7 @@ VotersView MemberViews::Voters(const ClusterView& cluster) const {
          .votes = std::find(configuration.voters.begin(), configuration.voters.end(), id) != configuration.voters.end(),
          .started = member != nullptr && member->incarnation != 0,
          .reports = judgement.state != MemberState::kUnreachable,
-         .able = judgement.able || is_old,
+         .able = judgement.able,
          .ready = judgement.ready,
          .lost = judgement.lost,
          .slow = judgement.slow,
@@ -76,8 +73,7 @@ VotersView MemberViews::Voters(const ClusterView& cluster) const {
                  judgement.unable_for >= (judgement.state == MemberState::kCatchingUp
                                               ? kCatchUpMax
                                               : Duration(kCopyGoneAfter * parts_.replica.options.election_timeout)),
-         .may_be_spare =
-             details.offer.has_value() && details.offer->may_be_spare && RetirementOf(cluster, id.value).retires,
+         .may_be_spare = details.may_be_spare && RetirementOf(cluster, id.value).retires,
          .is_overloaded = judgement.ailment == Ailment::kOverloaded,
          .is_leaving = witness.is_leaving,
          .silence = std::chrono::ceil<std::chrono::microseconds>(judgement.silence),
@@ -152,12 +148,11 @@ bool MemberViews::IsGone(uint64_t id) const {
 }
 
 bool MemberViews::HasEnoughCopies(const ClusterView& cluster) const {
-  return cluster.healing && parts_.replica.applier.command_format() >= storage::kSparesFormat &&
-         !LacksCopy({.voters = Voters(cluster), .copies_wanted = CopiesWanted(cluster.settings)});
+  return cluster.healing && !LacksCopy({.voters = Voters(cluster), .copies_wanted = CopiesWanted(cluster.settings)});
 }
 
 std::optional<api::MemberRemoveRequest> MemberViews::MakeRoom(const ClusterView& cluster) const {
-  if (!cluster.healing || parts_.replica.applier.command_format() < storage::kRepairsFormat) return std::nullopt;
+  if (!cluster.healing) return std::nullopt;
   raft::NodeId longest;
   for (const raft::NodeId id : parts_.replica.driver.configuration().learners) {
     if (IsGone(id.value) && parts_.reports.Judge(id).silence > parts_.reports.Judge(longest).silence) longest = id;
@@ -176,7 +171,7 @@ api::MemberRemoveRequest MemberViews::RetirementOf(const ClusterView& cluster, u
   const bool has_own_key = member != nullptr && !member->key.empty() &&
                            std::count_if(cluster.members.begin(), cluster.members.end(),
                                          [member](const api::Member& one) { return one.key == member->key; }) == 1;
-  return {.id = id, .retires = has_own_key && parts_.replica.applier.command_format() >= storage::kRepairsFormat};
+  return {.id = id, .retires = has_own_key};
 }
 
 }  // namespace regent::server

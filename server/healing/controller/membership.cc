@@ -12,7 +12,6 @@
 #include "server/core/membership/find_member.h"
 #include "server/healing/placement/pair.h"
 #include "storage/cluster/admissions.h"
-#include "storage/disk/formats.h"
 
 namespace regent::server {
 namespace {
@@ -153,7 +152,6 @@ MemberReports::Own Membership::DescribeSelf() {
                      .stopping = replica_.stopping.load(),
                      .details = DescribeDetails()},
           .committed = driver.committed(),
-          .cluster_format = replica_.applier.command_format(),
           .address = [this](raft::NodeId to, ReportDetails& details) { history.Describe(to, details); }};
 }
 
@@ -167,12 +165,12 @@ ReportDetails Membership::DescribeDetails() const {
                         .repairs = is_recent ? options.repairs : 0,
                         .version = options.version,
                         .problem = events_.problem().substr(0, kProblemBytesMax),
-                        .copies = events_.copies()};
-  details.offer = {.capacity = options.capacity ? options.capacity() : Capacity(),
-                   .may_be_spare = options.repairs_itself};
-  if (details.free_bytes > 0) details.offer->capacity.disk_bytes = details.free_bytes + details.data_bytes;
-  details.progress = progress.Describe();
-  details.witness = events_.witness();
+                        .capacity = options.capacity ? options.capacity() : Capacity(),
+                        .may_be_spare = options.repairs_itself,
+                        .copies = events_.copies(),
+                        .progress = progress.Describe(),
+                        .witness = events_.witness()};
+  if (details.free_bytes > 0) details.capacity.disk_bytes = details.free_bytes + details.data_bytes;
   history.Describe(raft::kNobody, details);
   return details;
 }
@@ -232,9 +230,8 @@ void Membership::ObserveLoads() {
   std::set<uint64_t> ids;
   for (const api::Member& member : cluster->members) {
     const MemberReports::Judgement judgement = reports.Judge({member.id});
-    const bool is_known = judgement.state != MemberState::kUnreachable && judgement.details.has_value() &&
-                          judgement.details->offer.has_value();
-    loads.Observe(now, member.id, is_known ? judgement.details->offer->capacity : Capacity(), data_bytes,
+    const bool is_known = judgement.state != MemberState::kUnreachable && judgement.details.has_value();
+    loads.Observe(now, member.id, is_known ? judgement.details->capacity : Capacity(), data_bytes,
                   judgement.state == MemberState::kCatchingUp);
     ids.insert(member.id);
   }
@@ -245,7 +242,7 @@ void Membership::ObserveLoads() {
     ids.insert(spare.id);
   }
   loads.KeepOnly([&ids](uint64_t id) { return ids.contains(id); });
-  if (!leadership_.leads() || !cluster->healing || replica_.applier.command_format() < storage::kSparesFormat) return;
+  if (!leadership_.leads() || !cluster->healing) return;
   if (std::optional<api::SettingRequest> mark = loads.FindOutdatedMark(now, cluster->settings)) {
     own_settings.Change(*std::move(mark), [](const absl::Status&) {});  // the next look repeats it
   }
@@ -271,7 +268,6 @@ CopyController::Environment Membership::ForCopies() {
 std::string Membership::FindCopyObstacle() const {
   const std::shared_ptr<const ClusterView> cluster = directory.view();
   if (!cluster->healing) return "healing is off";
-  if (replica_.applier.command_format() < storage::kSparesFormat) return "some members need an upgrade";
   if (!reports.settled()) return "there is no leader, or a new one";
   if (views.ToleranceOf(views.Voters(*cluster)) < 0) return "the quorum is lost";
   return changes.Idle() ? "" : "another change of the members is in progress";

@@ -7,13 +7,11 @@
 #include "glog/logging.h"
 #include "server/core/membership/find_member.h"
 #include "storage/cluster/cluster_settings.h"
-#include "storage/disk/formats.h"
 
 namespace regent::server {
 namespace {
 
 constexpr Duration kSettingRetry = std::chrono::seconds(1);
-constexpr uint8_t kSettingsFormat = 2;  // the command format of settings
 
 }  // namespace
 
@@ -30,13 +28,12 @@ std::optional<api::SettingRequest> FindBackupSetting(const storage::ClusterSetti
 void OwnSettings::Tick() {
   const MonotonicTime now = replica_.seams.raft_loop.Now();
   if (proposals_ > 0 || now < next_ || replica_.stopping.load() || !replica_.ready.load()) return;
-  if (replica_.applier.command_format() < kSettingsFormat) return;
   std::optional<api::SettingRequest> missing = FindMissing();
   if (!missing.has_value()) {
     if (replica_.options.first_settings.empty() || !leadership_.leads()) return;
     const std::shared_ptr<const ClusterView> cluster = directory_.view();
     const bool is_new = cluster->members.size() == 1 && cluster->settings.cluster_file.hash.empty();
-    if (is_new && replica_.applier.command_format() >= storage::kTextSettingsFormat) ProposeFirstSettings(0);
+    if (is_new) ProposeFirstSettings(0);
     return;
   }
   next_ = now + kSettingRetry;
@@ -80,20 +77,17 @@ std::optional<api::SettingRequest> OwnSettings::FindMissing() const {
   const storage::ClusterSettings& settings = cluster->settings;
   if (options.self_healing && leadership_.leads() && !settings.healing.has_value()) {
     const bool is_new = replica_.driver.configuration().learners.empty() && !settings.standbys.has_value();
-    if (is_new && !options.standbys_at_start.empty() && replica_.applier.command_format() >= storage::kSparesFormat) {
+    if (is_new && !options.standbys_at_start.empty()) {
       return api::SettingRequest{.name = std::string(storage::kStandbysSetting), .value = options.standbys_at_start};
     }
-    if (options.event_guard_at_start && !settings.event_guard.has_value() &&
-        replica_.applier.command_format() >= storage::kEventGuardFormat) {
+    if (options.event_guard_at_start && !settings.event_guard.has_value()) {
       return api::SettingRequest{.name = std::string(storage::kEventGuardSetting), .value = "on"};
     }
     return api::SettingRequest{.name = std::string(storage::kHealingSetting), .value = "on"};
   }
   if (FindMember(cluster->members, options.member_id) == nullptr) return std::nullopt;
-  if (replica_.applier.command_format() >= storage::kBackupsFormat) {
-    const BackupFlag flag{.node = options.member_id, .is_given = options.makes_backups};
-    if (std::optional<api::SettingRequest> missing = FindBackupSetting(settings, flag)) return missing;
-  }
+  const BackupFlag flag{.node = options.member_id, .is_given = options.makes_backups};
+  if (std::optional<api::SettingRequest> missing = FindBackupSetting(settings, flag)) return missing;
   if (options.zone.empty() || settings.Of(options.member_id).own_zone == options.zone) return std::nullopt;
   return api::SettingRequest{.name = storage::MemberSetting(storage::kOwnZoneSettings, options.member_id),
                              .value = options.zone};

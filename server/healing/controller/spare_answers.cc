@@ -47,6 +47,7 @@ SpareAnswer SpareAnswers::Answer(const ClusterView& cluster, uint64_t id, const 
   answer.cluster_name = cluster.settings.name;
   answer.recovers = is_able && !answer.serves;
   // A write that may go to the source of a move leaves no trace in the log. Only an empty store can begin one.
+  // In a held older format, a write with an idempotency key would be refused.
   const storage::StateMachine& store = parts_.replica.seams.state_machine;
   if (parts_.replica.applier.command_format() >= storage::kNamedWritesFormat && store.view()->revision().value > 1 &&
       store.move_record() == nullptr)
@@ -68,7 +69,6 @@ void SpareAnswers::AdoptFlags(const storage::ClusterSettings& settings, uint64_t
     parts_.own_settings.Change({storage::MemberSetting(storage::kOwnZoneSettings, id), report.zone},
                                [](const absl::Status&) {});
   }
-  if (parts_.replica.applier.command_format() < storage::kBackupsFormat) return;
   const BackupFlag flag{.node = id, .is_given = report.has_backup_dir, .is_of_spare = true};
   if (std::optional<api::SettingRequest> missing = FindBackupSetting(settings, flag))
     parts_.own_settings.Change(*std::move(missing), [](const absl::Status&) {});

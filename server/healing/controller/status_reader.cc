@@ -100,7 +100,7 @@ std::optional<UpgradeStatus> ReadUpgrade(const ClusterView& cluster, const NodeO
   const storage::UpgradeChoice& choice = cluster.upgrade.choice;
   const uint8_t newest = options.command_format_max;
   if (cluster.format.number >= newest) return std::nullopt;
-  if (cluster.format.number < storage::kOldestKeptFormat && choice.kind != kHold) return std::nullopt;
+  if (cluster.format.number <= storage::kNewStoreFormatMax && choice.kind != kHold) return std::nullopt;
   UpgradeStatus upgrade{.from_version = cluster.format.version,
                         .from_format = cluster.format.number,
                         .to_version = options.version,

@@ -52,7 +52,7 @@ struct MemberStatus {
   raft::LogEnd log;                      // the last entry of its log, as it reported
   std::chrono::microseconds step{0};     // median time to make a write durable; 0: unknown
   std::string why_not;                   // why a standby does not vote, or a spare has no copy
-  // The rest is unknown for members of earlier versions.
+  // The rest is unknown until the member has reported.
   std::string version;
   uint64_t data_bytes = 0;
   uint64_t free_bytes = 0;

@@ -6,7 +6,6 @@
 #include "raft/configuration.h"
 #include "raft/planted_bug.h"
 #include "server/healing/health/stop_permission.h"
-#include "storage/disk/formats.h"
 
 namespace regent::server {
 namespace {
@@ -23,15 +22,6 @@ constexpr size_t kPaddingBytes = 1500;
 constexpr Duration kPaddingInterval = std::chrono::seconds(3);
 // A dead machine stays a member where nobody removes it, and must not hold the others' memory forever.
 constexpr Duration kRebootMax = std::chrono::minutes(10);
-
-bool HasProgress(const MemberReport& report) {
-  return report.details.has_value() && report.details->progress.has_value();
-}
-
-const ReportProgress& ProgressIn(const MemberReport& report) {
-  static const ReportProgress kOfOlderVersion;
-  return HasProgress(report) ? *report.details->progress : kOfOlderVersion;
-}
 
 }  // namespace
 
@@ -59,7 +49,7 @@ void MemberReports::Tick(const raft::Configuration& configuration) {
   NoteLeader(own.report.leader, now);
   OnReport(self_, own.report);
   const bool has_new_connection = NoteConnections(now);
-  for (auto& [id, peer] : peers_) Update(peer, own, now);
+  for (auto& [id, peer] : peers_) Update(peer, now);
   if (!has_new_connection && loop_.Now() < send_at_) return;
   send_at_ = loop_.Now() + std::min<Duration>(options_.election_timeout, kReportInterval);
   Send();
@@ -69,8 +59,8 @@ void MemberReports::Tick(const raft::Configuration& configuration) {
 bool MemberReports::NoteConnections(MonotonicTime now) {
   bool has_new = false;
   for (auto& [id, peer] : peers_) {
-    const bool connected = id != self_ && transport_.CommandFormatOf(id).value_or(0) >= storage::kRepairsFormat;
     const std::optional<MonotonicTime> since = transport_.ConnectedSince(id);
+    const bool connected = id != self_ && since.has_value();
     if (id == self_ || since.has_value()) peer.reached = now;
     if (const auto before = std::exchange(peer.connected_since, since); before.has_value() && before != since)
       NoteBreak(peer, now);
@@ -98,19 +88,17 @@ void MemberReports::NoteAddresses(const std::vector<api::Member>& members) {
 
 // Without its uptime, the break may be a restart.
 void MemberReports::NoteBreak(Peer& peer, MonotonicTime now) {
-  if (!HasProgress(peer.report)) return;
+  if (!peer.reports) return;
   const std::optional<MonotonicTime> before = std::exchange(peer.broke_at, now);
   if (before.has_value() && now - *before < kBreaksApartMax) peer.breaks_until = now + kBreakCounts;
 }
 
 MemberReports::Own MemberReports::DescribeSelf() const {
   Own own = own_();
-  if (!own.report.details.has_value()) return own;
   for (const auto& [id, peer] : peers_) {
     if (peer.judgement.silence > kSilentAfter * options_.election_timeout || peer.keeps_breaking)
-      own.report.details->silent.push_back(id);
-    if (own.report.details->progress.has_value() && peer.is_unreached)
-      own.report.details->progress->unreached.push_back(id);
+      own.report.details.silent.push_back(id);
+    if (peer.is_unreached) own.report.details.progress.unreached.push_back(id);
   }
   return own;
 }
@@ -124,24 +112,13 @@ void MemberReports::Send() {
 }
 
 void MemberReports::SendTo(raft::NodeId id, const Own& own) {
-  const uint8_t format = id == self_ ? 0 : transport_.CommandFormatOf(id).value_or(0);
-  if (format < kReportsFormat) return;
+  if (id == self_ || !transport_.ConnectedSince(id).has_value()) return;
   MemberReport report = own.report;
-  if (std::min(format, options_.command_format_max) < storage::kRepairsFormat) report.details.reset();
-  if (report.details.has_value() && std::min(format, options_.command_format_max) < storage::kSparesFormat)
-    report.details->offer.reset();
-  if (report.details.has_value() && std::min(format, options_.command_format_max) < storage::kCopyReportsFormat)
-    report.details->copies.clear();
-  if (report.details.has_value() && std::min(format, options_.command_format_max) < storage::kProgressFormat)
-    report.details->progress.reset();
-  if (report.details.has_value() && format < storage::kWitnessFormat) report.details->witness.reset();
-  if (const auto peer = peers_.find(id);
-      peer != peers_.end() && HasProgress(report) && loop_.Now() >= peer->second.pad_at) {
+  if (const auto peer = peers_.find(id); peer != peers_.end() && loop_.Now() >= peer->second.pad_at) {
     peer->second.pad_at = loop_.Now() + kPaddingInterval;
-    if (!PLANTED(options_.mutants.pads_no_report)) report.details->progress->padding.resize(kPaddingBytes);
+    if (!PLANTED(options_.mutants.pads_no_report)) report.details.progress.padding.resize(kPaddingBytes);
   }
-  if (report.details.has_value() && own.address) own.address(id, *report.details);
-  if (report.details.has_value() && format < storage::kFingerprintsFormat) report.details->fingerprint.reset();
+  if (own.address) own.address(id, report.details);
   transport_.Tell(id, std::move(report));
 }
 
@@ -171,9 +148,9 @@ void MemberReports::OnReport(raft::NodeId from, const MemberReport& report) {
     for (const auto& [id, other] : peers_) newest_committed_ = std::max(newest_committed_, other.report.applied);
     for (auto& sample : committed_) sample.last.index = std::min(sample.last.index, newest_committed_);
   }
-  if (HasProgress(report)) peer->second.report.details->progress->padding = {};
+  peer->second.report.details.progress.padding = {};
   // The end of a connection to an earlier process may be noticed late.
-  if (ProgressIn(report).uptime < kSilentAfter * options_.election_timeout) {
+  if (report.details.progress.uptime < kSilentAfter * options_.election_timeout) {
     peer->second.broke_at.reset();
     peer->second.breaks_until = {};
   }
@@ -229,9 +206,9 @@ std::map<raft::NodeId, Hearing> MemberReports::Hearings() const {
   const Duration silent_after = kSilentAfter * options_.election_timeout;
   std::map<raft::NodeId, Hearing> hearings;
   for (const auto& [id, peer] : peers_) {
-    if (!HasProgress(peer.report) || peer.judgement.silence > silent_after) continue;
-    const ReportProgress& progress = ProgressIn(peer.report);
-    hearings[id] = {progress.unreached, peer.report.details->silent,
+    if (!peer.reports || peer.judgement.silence > silent_after) continue;
+    const ReportProgress& progress = peer.report.details.progress;
+    hearings[id] = {progress.unreached, peer.report.details.silent,
                     peer.judgement.ready && progress.uptime > silent_after};
   }
   return hearings;
@@ -247,7 +224,7 @@ raft::Index MemberReports::ShortestLog() const {
 
 uint64_t MemberReports::LeasesMax() const {
   uint64_t least = UINT64_MAX;
-  for (const auto& [id, peer] : peers_) least = std::min(least, ProgressIn(peer.report).leases_max);
+  for (const auto& [id, peer] : peers_) least = std::min(least, peer.report.details.progress.leases_max);
   return least;
 }
 
@@ -302,13 +279,13 @@ std::chrono::microseconds MemberReports::FastestStepBesides(const Peer& peer, Mo
   return fastest;
 }
 
-void MemberReports::Update(Peer& peer, const Own& own, MonotonicTime now) const {
+void MemberReports::Update(Peer& peer, MonotonicTime now) const {
   const MemberReport& report = peer.report;
   const Duration silence = now - peer.heard;
   const bool silent = !peer.reports || silence > kSilentAfter * options_.election_timeout;
   const bool follows = !settled_ || report.leader == leader_;
   const bool stopping = report.stopping || (peer.may_stop_until.has_value() && now < *peer.may_stop_until);
-  const Ailment ailment = silent ? Ailment::kNone : ProgressIn(report).ailment;
+  const Ailment ailment = silent ? Ailment::kNone : report.details.progress.ailment;
   const bool keeps_up = peer.in_sync && ailment != Ailment::kStalled && ailment != Ailment::kCutOff;
   const bool works = !silent && follows && keeps_up && !stopping;
   const bool able = works && report.has_space;
@@ -318,7 +295,6 @@ void MemberReports::Update(Peer& peer, const Own& own, MonotonicTime now) const 
 
   const raft::Index committed = silent ? newest_committed_ : peer.committed;
   const uint64_t behind = committed.value - std::min(committed, report.last_index).value;
-  const bool too_old = !peer.reports && own.cluster_format < kReportsFormat;
   // Its reports come over its own connection, but it cannot catch up without one in the other direction.
   const bool is_unreached =
       now - peer.reached > kSilentAfter * options_.election_timeout && !PLANTED(options_.mutants.wait_for_unreachable);
@@ -332,14 +308,14 @@ void MemberReports::Update(Peer& peer, const Own& own, MonotonicTime now) const 
   peer.judgement = {.state = state,
                     .able = able,
                     .ready = peer.health.ready(),
-                    .lost = peer.health.lost() && !too_old,
+                    .lost = peer.health.lost(),
                     .slow = peer.health.slow(),
                     .slower = peer.health.slower(),
                     .silence = silence,
                     .behind = behind,
                     .step = report.step,
                     .log = {.term = report.last_term, .index = report.last_index},
-                    .details = report.details,
+                    .details = peer.reports ? std::optional(report.details) : std::nullopt,
                     .waits_for = silent && now < peer.problem_until ? peer.problem : "",
                     .unable_for = peer.health.unable_for(now),
                     .ailment = ailment,

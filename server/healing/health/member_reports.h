@@ -14,9 +14,6 @@
 // A member that is not in sync is catching up, unless this member has had no connection to it for 3 E: then it is unreachable.
 // This member judges itself by the same rules. member_health.h defines ready, lost and slow.
 //
-// A member that can read only command format 1 (command_format.h) neither sends reports nor gets any. It is silent, but
-// never lost.
-//
 // Owner: the raft loop.
 #pragma once
 
@@ -37,15 +34,12 @@
 
 namespace regent::server {
 
-inline constexpr uint8_t kReportsFormat = 2;  // members that can read this command format send and receive reports
-
 class MemberReports {
  public:
   // This member's own state.
   struct Own {
     MemberReport report;
     RaftDriver::Position committed;  // the last entry that it knows to be committed
-    uint8_t cluster_format = 0;      // the command format that all members can read
     // Completes `report.details` for one receiver. May be null.
     std::function<void(raft::NodeId to, ReportDetails&)> address = nullptr;
   };
@@ -69,7 +63,7 @@ class MemberReports {
     bool lacks_only_space = false;     // to be able
     raft::NodeId leader;               // that it follows, as reported
 
-    std::optional<ReportProgress> progress() const { return details.has_value() ? details->progress : std::nullopt; }
+    ReportProgress progress() const { return details.has_value() ? details->progress : ReportProgress(); }
     std::optional<ReportWitness> witness() const { return details.has_value() ? details->witness : std::nullopt; }
   };
 
@@ -139,7 +133,7 @@ class MemberReports {
   void NoteCommitted(const Own& own, MonotonicTime now);
   void NoteLeader(raft::NodeId leader, MonotonicTime now);
   std::chrono::microseconds FastestStepBesides(const Peer& peer, MonotonicTime now) const;
-  void Update(Peer& peer, const Own& own, MonotonicTime now) const;
+  void Update(Peer& peer, MonotonicTime now) const;
   bool NoteConnections(MonotonicTime now);
   static void NoteBreak(Peer& peer, MonotonicTime now);
   void SendTo(raft::NodeId id, const Own& own);

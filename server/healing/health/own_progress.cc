@@ -104,10 +104,7 @@ ProgressFacts OwnProgress::Gather() const {
     for (const raft::NodeId id : *voters) {
       const MemberReports::Judgement other = reports_.Judge(id);
       if (!other.able || id == facts.self) continue;
-      const std::optional<ReportProgress> progress = other.progress();
-      facts.others[id] = {.log = other.step,
-                          .store = progress.has_value() ? std::optional(progress->store_wait) : std::nullopt,
-                          .age = other.silence};
+      facts.others[id] = {.log = other.step, .store = other.progress().store_wait, .age = other.silence};
     }
   }
   return facts;
@@ -165,8 +162,7 @@ void OwnProgress::Offer(MonotonicTime now) {
   const Duration a_while = kSilentAfter * options.election_timeout;
   const auto has_lost_leader = [&](raft::NodeId id) {
     const MemberReports::Judgement voter = reports_.Judge(id);
-    return voter.leader == raft::kNobody && voter.silence < a_while / 2 &&
-           voter.progress().value_or(ReportProgress()).uptime > a_while &&
+    return voter.leader == raft::kNobody && voter.silence < a_while / 2 && voter.progress().uptime > a_while &&
            now - replica_.seams.transport.ConnectedSince(id).value_or(now) > a_while &&
            !links_.lately.contains(std::minmax(id, raft::NodeId{options.member_id}));
   };

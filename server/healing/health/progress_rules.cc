@@ -28,9 +28,7 @@ bool HoldsForQuorum(const ProgressFacts& facts, absl::FunctionRef<bool(const Oth
              raft::PartnerOf(facts.configuration, facts.self)) > 0;
 }
 
-bool IsMuchFaster(std::optional<Duration> other, Duration own) {
-  return other.has_value() && kSlowerThanOthers * *other <= own;
-}
+bool IsMuchFaster(Duration other, Duration own) { return kSlowerThanOthers * other <= own; }
 
 // 0: the series is too short, or over.
 Duration WaitOfSeries(const std::optional<SlowSeries>& series, MonotonicTime now) {

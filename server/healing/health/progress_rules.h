@@ -46,9 +46,9 @@ struct ProgressFacts {
   };
   // From the last health report of another voter.
   struct Report {
-    Duration log{0};                // its median time for a durable write; 0: it has not written lately
-    std::optional<Duration> store;  // its store's recent wait (store_waits.h); nullopt: it runs an older version
-    Duration age{0};                // the time since the report arrived
+    Duration log{0};    // its median time for a durable write; 0: it has not written lately
+    Duration store{0};  // its store's recent wait (store_waits.h)
+    Duration age{0};    // the time since the report arrived
   };
 
   raft::NodeId self, leader;

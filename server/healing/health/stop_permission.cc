@@ -34,7 +34,7 @@ void StopPermission::Tick() {
   const raft::NodeId self{options_.member_id};
   if (now.leader == self) {
     Receive(self, number_);
-  } else if (now.leader != raft::kNobody && transport_.CommandFormatOf(now.leader).value_or(0) >= kReportsFormat) {
+  } else if (now.leader != raft::kNobody && transport_.ConnectedSince(now.leader).has_value()) {
     transport_.Tell(now.leader, StopRequest{.number = number_});
   }
 }

@@ -9,7 +9,6 @@
 #include "server/core/membership/find_member.h"
 #include "server/healing/health/member_health.h"
 #include "storage/cluster/cluster_settings.h"
-#include "storage/disk/formats.h"
 
 namespace regent::server {
 namespace {
@@ -101,8 +100,8 @@ bool HistoryGuard::OnReport(raft::NodeId from, const MemberReport& report) {
   // The leader may have joined while this member was away.
   const bool is_believed = leader == from.value || (leader == 0 && is_member);
   // Also with healing off here, because the write that turned it off may be among the lost ones.
-  const bool conflicts = report.details.has_value() && report.details->receiver_conflicts;
-  if (conflicts && is_believed && !std::exchange(has_given_up_, true)) {
+  const ReportDetails& details = report.details;
+  if (details.receiver_conflicts && is_believed && !std::exchange(has_given_up_, true)) {
     replica_.driver.SetSilent(true);
     replica_.options.on_event(
         Damaged{Damage::kUniqueData, "this node has writes that the cluster lost while the node was away"});
@@ -112,8 +111,7 @@ bool HistoryGuard::OnReport(raft::NodeId from, const MemberReport& report) {
   peer.heard = replica_.seams.raft_loop.Now();
   peer.log = {report.last_term, report.last_index};
   peer.leader = report.leader;
-  if (!report.details.has_value() || !active()) return true;
-  const ReportDetails& details = *report.details;
+  if (!active()) return true;
   FindConflict(peer, details);
   if (peer.conflict.has_value()) {
     peer.seen_here = {};
@@ -167,7 +165,7 @@ void HistoryGuard::Contradicted() {
 
 bool HistoryGuard::MayOverwrite(raft::NodeId member) const {
   if (PLANTED(replica_.options.mutants.overwrite_conflict)) return true;
-  if (!active() || replica_.applier.command_format() < storage::kRepairsFormat) return true;
+  if (!active()) return true;
   const auto peer = peers_.find(member);
   return peer != peers_.end() && IsHeard(peer->second) && !peer->second.conflict.has_value();
 }

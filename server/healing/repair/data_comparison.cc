@@ -13,7 +13,6 @@
 #include "server/core/membership/bootstrap.h"
 #include "server/core/membership/find_member.h"
 #include "server/healing/health/member_reports.h"
-#include "storage/disk/formats.h"
 
 namespace regent::server {
 namespace {
@@ -117,7 +116,7 @@ void DataComparison::Continue() {
 }
 
 bool DataComparison::CanAnswer(uint64_t member) const {
-  return member == self_ || replica_.seams.transport.CommandFormatOf({member}).value_or(0) >= kReportsFormat;
+  return member == self_ || replica_.seams.transport.ConnectedSince({member}).has_value();
 }
 
 bool DataComparison::Ask(uint64_t member) {
@@ -227,9 +226,7 @@ void DataComparison::JudgeAll(Round round, const NewestRevisions& newest) {
 
 std::optional<uint64_t> DataComparison::FindReplaceable(const Round& round, const NewestRevisions& newest) const {
   const std::shared_ptr<const ClusterView> cluster = directory_.view();
-  if (!replica_.options.repairs_itself || !cluster->healing ||
-      replica_.applier.command_format() < storage::kRepairsFormat)
-    return std::nullopt;
+  if (!replica_.options.repairs_itself || !cluster->healing) return std::nullopt;
   const std::optional<uint64_t> member =
       FindOutvotedMember(round.answers, replica_.driver.configuration().voters, newest, replica_.options.mutants);
   for (const api::IncidentRequest& incident : cluster->incidents) {

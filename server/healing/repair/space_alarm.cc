@@ -9,7 +9,6 @@
 #include "api/contract/hexadecimal.h"
 #include "api/contract/request_text.h"
 #include "glog/logging.h"
-#include "storage/disk/formats.h"
 
 namespace regent::server {
 namespace {
@@ -32,11 +31,10 @@ void SpaceAlarm::Raise(std::vector<api::Done<api::WriteResult>> refused) {
   if (replica_.stopping.load() || active_.load() || !MayRaise()) return AnswerRefused();
   raising_ = true;
   LOG(WARNING) << "no space for more data, raising the alarm NOSPACE";
-  const api::AlarmRequest raise{
-      .action = api::AlarmAction::kActivate,
-      .member_id = replica_.options.member_id,
-      .alarm = api::AlarmType::kNoSpace,
-      .automatic = directory_.view()->healing && replica_.applier.command_format() >= storage::kRepairsFormat};
+  const api::AlarmRequest raise{.action = api::AlarmAction::kActivate,
+                                .member_id = replica_.options.member_id,
+                                .alarm = api::AlarmType::kNoSpace,
+                                .automatic = directory_.view()->healing};
   proposer_.ProposeOwn(raise, 0, [this](const absl::Status&) {
     raising_ = false;
     AnswerRefused();

@@ -5,7 +5,6 @@
 
 #include "server/base/runtime/json_log.h"
 #include "storage/cluster/healing_records.h"
-#include "storage/disk/formats.h"
 #include "storage/state/quota.h"
 
 namespace regent::server {
@@ -63,10 +62,7 @@ void SpaceKeeper::Review(const ClusterView& cluster) {
   next_ = replica_.seams.raft_loop.Now() + kSpaceReviewEvery * replica_.options.election_timeout;
   smallest_quota_bytes_.reset();
   if (!cluster.has_automatic_alarm) has_seen_alarm_ = false;
-  if (!leadership_.leads() || !reports_.settled() || !cluster.healing ||
-      replica_.applier.command_format() < storage::kRepairsFormat) {
-    return;
-  }
+  if (!leadership_.leads() || !reports_.settled() || !cluster.healing) return;
   const std::vector<MemberSpace> members = Members();
   if (const std::optional<int64_t> quota = ChooseQuota(members, cluster.quota_bytes)) {
     LOG(INFO) << "raising the quota of members without --quota-backend-bytes" << Field("quota-size-bytes", *quota);

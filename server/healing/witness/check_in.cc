@@ -58,8 +58,7 @@ class WitnessVisit {
     const ReadRecord known = Find(plan_.known, member);
     if (known.has_value()) REGENT_RETURN_IF_ERROR(Read(member, known->number).status());
     const ReadRecord record = Find(result_.found, member);
-    if (!record.has_value() || (record == known && plan_.applied.has_value()) ||
-        (record->number == 0 && plan_.may_number))
+    if (!record.has_value() || (record == known && plan_.applied.has_value()) || record->number == 0)
       REGENT_RETURN_IF_ERROR(ReadListed(member));
     if (!result_.found.contains(member)) return Read(member, 0).status();
     for (bool has_moved = true; has_moved;) {
@@ -105,21 +104,10 @@ class WitnessVisit {
         result_.found.contains(plan_.self) ? Find(result_.found, plan_.self) : Find(plan_.known, plan_.self);
     CheckInRecord record{.applied = std::max(applied, own.value_or(CheckInRecord()).applied)};
     result_.used_number = std::max(result_.used_number, own.value_or(CheckInRecord()).number);
-    if (plan_.may_number || result_.used_number > 0) {
-      // An old image with an older program reads only the former name, where one last check-in holds it back. The
-      // bucket may refuse that put for good, if the name has too many versions.
-      if (own.has_value() && own->number == 0) {
-        if (absl::Status last = Put(record); absl::IsUnavailable(last)) return last;
-      }
-      record.number = ++result_.used_number;
-    }
-    REGENT_RETURN_IF_ERROR(Put(record));
+    record.number = ++result_.used_number;
+    REGENT_RETURN_IF_ERROR(bucket_.Put(CheckInName(plan_.witness, plan_.self, record.number), EncodeCheckIn(record)));
     result_.found[plan_.self] = record;
     return absl::OkStatus();
-  }
-
-  absl::Status Put(const CheckInRecord& record) {
-    return bucket_.Put(CheckInName(plan_.witness, plan_.self, record.number), EncodeCheckIn(record));
   }
 
   storage::Bucket& bucket_;

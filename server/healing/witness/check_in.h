@@ -39,7 +39,6 @@ struct CheckInPlan {
   std::optional<raft::LogEnd> applied = std::nullopt;
   bool may_search = false;                           // search if none of the check-ins in `read` is found
   std::map<raft::NodeId, CheckInRecord> known = {};  // what the earlier visits have found last
-  bool may_number = false;                           // all members can read numbered check-ins
   uint64_t used_number = 0;                          // CheckInResult::used_number of the last visit
 };
 

@@ -14,7 +14,7 @@
 //
 // Some buckets keep at most 1,000 versions of an object, and then refuse to replace it. So each member numbers its
 // check-ins from 1, and only 100 consecutive numbers share a name. AGE is ffffffff minus NUMBER / 100, which puts the
-// newest name first in a list. Members write check-ins without a number while the cluster's command format is below 17.
+// newest name first in a list. Check-ins without a number are those of earlier releases.
 //
 // ID is the witness's ID, and MEMBER a member's ID. Numbers in names are hexadecimal, except N. The objects are not
 // encrypted, because they hold only IDs and positions in the log. All functions are pure.

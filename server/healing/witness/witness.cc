@@ -70,8 +70,6 @@ void Witness::Tick() {
     if (activity_ == Activity::kNone && IsCheckInDue(now) && !ExpectsRace(now)) BeginCheckIn();
     TryPartner(now);
   }
-  // One tick late, so that the next check-in covers the entry that has raised the format.
-  may_number_ = replica_.applier.command_format() >= storage::kNumberedCheckInsFormat;
   is_race_slow_ =
       activity_ == Activity::kRace && now - race_begun_at_ >= kRaceIsSlowAfter * replica_.options.election_timeout;
   if (const std::optional<ReportWitness> report = Describe(); std::exchange(reported_, report) != report)
@@ -205,7 +203,6 @@ CheckInPlan Witness::PlanVisit(std::vector<raft::NodeId> read) const {
           .self = self_,
           .read = std::move(read),
           .known = known_.found,
-          .may_number = may_number_,
           .used_number = known_.used_number};
 }
 
@@ -267,8 +264,7 @@ void Witness::CheckOut(storage::WitnessRecord former, absl::AnyInvocable<void(ab
     const CheckInPlan plan{.witness = former.id,
                            .self = self_,
                            .read = {self_},
-                           .applied = std::max(membership_.history.newest_applied(), {applied.term, applied.index}),
-                           .may_number = may_number_};
+                           .applied = std::max(membership_.history.newest_applied(), {applied.term, applied.index})};
     line_.Run(
         former.access, [plan](storage::Bucket& bucket) { return CheckIn(bucket, plan).status; }, std::move(done));
   });
@@ -417,7 +413,7 @@ void Witness::ContinueRace(uint64_t pact, Race race) {
     if (!race.next().pauses || self_ < raft::PartnerOf(replica_.driver.configuration(), self_))
       return ContinueRace(pact, race);
     // The race ends once one member is a request ahead, so only the higher ID pauses, for longer than a request takes.
-    // Older versions pause whatever their ID is, which the growing random part outdoes.
+    // A random part grows with each bid.
     const Duration least = std::max(Duration(replica_.options.election_timeout) / 4, 5 * line_.put_time() / 2);
     const Duration pause =
         least + Duration(static_cast<int64_t>(random_.Next() %

@@ -133,7 +133,6 @@ class Witness final : public WitnessControl {
   std::optional<MonotonicTime> awaits_bucket_since_;  // the history guard waits for the first check-ins
   std::optional<MonotonicTime> takeover_due_at_;      // since when one of the two voters should continue alone
   bool needs_uplink_ = false;                         // as last passed to NodeOptions::on_takeover
-  bool may_number_ = false;                           // the cluster's command format allows numbered check-ins
   bool is_trying_ = false;                            // a test of the bucket is running
   struct {
     std::optional<storage::WitnessRecord> record;

@@ -36,7 +36,7 @@ class KeyImport {
   // REQUIRES: each key is added only once.
   absl::Status Add(const ImportedKey& key);
 
-  // Completes the store, and returns its revision, which is max(`newest`, all keys' revisions) + max(`bump`, 1).
+  // Completes the store, whose revision is then one above `newest` and above all keys' revisions.
   // `newest` is the last revision of the source database.
   absl::Status Finish(int64_t newest);
 

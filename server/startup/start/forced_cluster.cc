@@ -173,9 +173,12 @@ absl::StatusOr<std::vector<uint64_t>> ForceNewCluster(storage::LogStore& log, co
   const uint64_t terms = recovery.has_value() || storage::IsHealingOn(store.Settings()) ? kTermsSkipped : 1;
   const raft::HardState hard_state{.term = {recovered->hard_state.term.value + terms}, .vote = {self.id}};
   EntryBatch batch(recovered->last_index, hard_state.term, alone);
-  // From this format on, the cluster has all guards against a split brain. It then keeps its way back to the previous release.
-  if (recovery.has_value() && store.command_format().number < storage::kFingerprintsFormat) {
-    batch.AddCommand(api::FormatRaiseRequest{.format = storage::kCommandFormatNewest, .version = recovery->version});
+  // The older formats lack some guards against a split brain. As in server/core/replica/upgrade_rules.h, only a new store gets
+  // the newest format.
+  if (const uint8_t format = store.command_format().number; recovery.has_value() && format < storage::kPreviousFormat) {
+    batch.AddCommand(format <= storage::kNewStoreFormatMax
+                         ? api::FormatRaiseRequest{storage::kCommandFormatNewest, recovery->version}
+                         : api::FormatRaiseRequest{storage::kPreviousFormat, std::string(storage::kPreviousVersion)});
   }
   for (const api::WriteRequest& change : changes) batch.AddConfiguration(storage::EncodeCommand({.body = change}));
   if (changes.empty()) batch.AddConfiguration("");

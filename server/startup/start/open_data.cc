@@ -66,6 +66,11 @@ absl::Status OpenLog(const StorageParts& parts, uint64_t seed, Metrics& metrics,
   storage::LogOptions log_options = MakeLogOptions(parts.log, opened, seed, metrics);
   REGENT_ASSIGN_OR_RETURN(opened.log, storage::LogStore::Open(files, folder.wal_path(), opened.facts.identity,
                                                               std::move(log_options), &opened.recovered));
+  // The identity comes first, so that an old release names the format instead of missing the log.
+  absl::Status converted = folder.RaiseFormat();
+  if (converted.ok()) converted = opened.log->RenameSegments();
+  if (!absl::IsResourceExhausted(converted))
+    REGENT_RETURN_IF_ERROR(converted);  // otherwise, the next start tries again
   if (parts.wrap_log) opened.log = parts.wrap_log(std::move(opened.log));
   LogFindings(opened.recovered);
   opened.snapshots = std::make_unique<FolderSnapshots>(files, folder, parts.open_engine, parts.check_store);

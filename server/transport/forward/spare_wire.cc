@@ -11,7 +11,6 @@
 namespace regent::server {
 namespace {
 
-constexpr uint32_t kFirstFormatOfSpares = 5;
 constexpr absl::string_view kMembersMark = "member: ";
 constexpr size_t kReportBytesMax = 8 << 10;  // a member keeps the last report of each spare
 
@@ -82,17 +81,17 @@ std::optional<SpareReport> DecodeSpareReport(std::string_view bytes) {
   const std::optional<regentpb::Report> message =
       bytes.size() > kReportBytesMax ? std::nullopt : ParseAs<regentpb::Report>(bytes);
   if (!message.has_value()) return std::nullopt;
-  return SpareReport{.process = message->process(),
-                     .version = message->version(),
-                     .zone = message->zone(),
-                     .peer_urls = {message->peer_urls().begin(), message->peer_urls().end()},
-                     .capacity = {message->disk_bytes(), message->memory_bytes(), PercentIn(message->cpu_pressure()),
-                                  PercentIn(message->io_pressure()), PercentIn(message->memory_pressure())},
-                     .has_former_data = message->has_former_data(),
-                     .has_backup_dir = message->has_backup_dir(),
-                     .history = DecodeKnownHistory(message->history()).epoch,
-                     .command_format = static_cast<uint8_t>(
-                         std::clamp<uint32_t>(message->command_format(), kFirstFormatOfSpares, UINT8_MAX))};
+  return SpareReport{
+      .process = message->process(),
+      .version = message->version(),
+      .zone = message->zone(),
+      .peer_urls = {message->peer_urls().begin(), message->peer_urls().end()},
+      .capacity = {message->disk_bytes(), message->memory_bytes(), PercentIn(message->cpu_pressure()),
+                   PercentIn(message->io_pressure()), PercentIn(message->memory_pressure())},
+      .has_former_data = message->has_former_data(),
+      .has_backup_dir = message->has_backup_dir(),
+      .history = DecodeKnownHistory(message->history()).epoch,
+      .command_format = static_cast<uint8_t>(std::clamp<uint32_t>(message->command_format(), 1, UINT8_MAX))};
 }
 
 std::string EncodeSpareAnswer(const SpareAnswer& answer) {

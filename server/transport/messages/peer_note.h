@@ -36,10 +36,9 @@ struct WriteRefused {
   bool operator==(const WriteRefused&) const = default;
 };
 
-// To the leader: a request for what it alone knows about a lease. Only members of earlier versions use
-// kTimeToLiveAndKeys. Newer ones read the keys from their own store.
+// To the leader: a request for what it alone knows about a lease. The sender reads the keys from its own store.
 struct LeaseQuestion {
-  enum class Kind : uint8_t { kRenew = 0, kTimeToLive = 1, kTimeToLiveAndKeys = 2 };
+  enum class Kind : uint8_t { kRenew = 0, kTimeToLive = 1 };
   uint64_t number = 0;  // never used before by this sender
   Kind kind = Kind::kRenew;
   api::LeaseId lease;
@@ -53,7 +52,6 @@ struct LeaseAnswer {
   Outcome outcome = Outcome::kDone;
   int64_t ttl = 0;
   int64_t granted_ttl = 0;  // for a renewal: `ttl` if LeaseKeepAliveResult::is_final, otherwise 0
-  std::vector<std::string> keys;
   bool operator==(const LeaseAnswer&) const = default;
 };
 
@@ -91,14 +89,7 @@ struct SnapshotEnd {
   bool operator==(const SnapshotEnd&) const = default;
 };
 
-// The part of a report that only members know which read command format 5.
-struct ReportOffer {
-  Capacity capacity;
-  bool may_be_spare = false;
-  bool operator==(const ReportOffer&) const = default;
-};
-
-// The part of a report that only members know which read command format 13.
+// The part of a report that reveals gray failures (server/healing/health/progress_rules.h).
 struct ReportProgress {
   Ailment ailment = Ailment::kNone;
   std::chrono::microseconds store_wait{0};   // server/healing/health/store_waits.h
@@ -122,7 +113,7 @@ struct ReportWitness {
   bool operator==(const ReportWitness&) const = default;
 };
 
-// The part of a report that only members know which read command format 3.
+// The part of a report that is not about the sender's progress in Raft.
 struct ReportDetails {
   // For server/healing/history/history_guard.h:
   raft::LogEnd applied;          // the newest entry that any process of the sender has applied
@@ -138,21 +129,18 @@ struct ReportDetails {
   uint64_t repairs = 0;              // in a row, the last one within a day
   std::string version;
   std::string problem;  // damage that it has found; empty: none
-  std::optional<ReportOffer> offer = std::nullopt;
-  // The transfers that it sends or receives. Only with an offer, and for members that read command format 9.
-  std::vector<CopyProgress> copies = {};
-  std::optional<ReportProgress> progress = std::nullopt;  // only with an offer
-  std::optional<ReportWitness> witness =
-      std::nullopt;  // only with progress, and for members that read command format 14
-  // The newest one in its store. Only with progress, and for members that read command format 15.
-  std::optional<storage::TermFingerprint> fingerprint = std::nullopt;
+  Capacity capacity = {};
+  bool may_be_spare = false;
+  std::vector<CopyProgress> copies = {};  // the transfers that it sends or receives
+  ReportProgress progress = {};
+  std::optional<ReportWitness> witness = std::nullopt;
+  std::optional<storage::TermFingerprint> fingerprint = std::nullopt;  // the newest one in its store
   bool receiver_differs = false;  // the sender has found that their histories conflict. Only with a fingerprint
   bool operator==(const ReportDetails&) const = default;
 };
 inline constexpr size_t kProblemBytesMax = 500;
 
-// To every other member, at regular intervals: the state of the sender (server/healing/health/member_reports.h). Members that
-// read only command format 1 do not know this note and would close the connection.
+// To every other member, at regular intervals: the state of the sender (server/healing/health/member_reports.h).
 struct MemberReport {
   raft::NodeId leader;     // that the sender follows; kNobody: none
   raft::Term last_term;    // of the last entry that is durable in its log
@@ -161,12 +149,11 @@ struct MemberReport {
   std::chrono::microseconds step{0};  // median time to make a write durable; 0: it has written nothing lately
   bool has_space = true;              // on its disk
   bool stopping = false;              // it is about to stop
-  std::optional<ReportDetails> details = std::nullopt;
+  ReportDetails details = {};
   bool operator==(const MemberReport&) const = default;
 };
 
-// To the leader: the sender wants to stop (server/healing/health/stop_permission.h). Like a report, only for members that read
-// command format 2.
+// To the leader: the sender wants to stop (server/healing/health/stop_permission.h).
 struct StopRequest {
   uint64_t number = 0;  // differs after each start of the sender
   bool operator==(const StopRequest&) const = default;
@@ -179,8 +166,7 @@ struct StopAnswer {
   bool operator==(const StopAnswer&) const = default;
 };
 
-// To any member: a request for the hash of its data (server/healing/repair/data_comparison.h). Like a report, only for members that
-// read command format 2.
+// To any member: a request for the hash of its data (server/healing/repair/data_comparison.h).
 struct HashQuestion {
   uint64_t number = 0;    // never used before by this sender
   int64_t revision = 0;   // to hash
@@ -203,20 +189,19 @@ struct HashAnswer {
   bool operator==(const HashAnswer&) const = default;
 };
 
-// To any member that reads command format 3, from a process whose store is damaged (store_copy.h). The reply is an offer.
+// To any member, from a process whose store is damaged (store_copy.h). The reply is an offer.
 struct CopyRequest {
   raft::LogEnd base;  // the sender's log begins after this entry, which is committed
   std::string problem;
   bool operator==(const CopyRequest&) const = default;
 };
 
-// To a leader that cannot use the archive's bucket or reach another voter, from a voter that can. Only for members that read command
-// format 11.
+// To a leader that cannot use the archive's bucket or reach another voter, from a voter that can.
 struct OfferToLead {
   bool operator==(const OfferToLead&) const = default;
 };
 
-// To any member that reads command format 14: one request to a bucket (server/healing/witness/bucket_trial.h).
+// To any member: one request to a bucket (server/healing/witness/bucket_trial.h).
 struct BucketProbe {
   enum class Kind : uint8_t { kGet = 0, kPut = 1, kDelete = 2 };
   uint64_t number = 0;  // random

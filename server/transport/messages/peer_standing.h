@@ -18,8 +18,7 @@ struct PeerStanding {
   absl::Status format;   // an error if the peer's version cannot read the commands in the cluster's log
   bool retired = false;  // the peer was removed, but may join again with its key pair
   // Accept the peer even if its data directory has gone back in time, as after a reset to an old disk image. The peer
-  // may be needed for the next election, and its version knows how to take part safely
-  // (server/healing/history/history_guard.h).
+  // may be needed for the next election (server/healing/history/history_guard.h).
   bool may_be_outdated = false;
   bool spare = false;  // the peer was removed as a member, and continues as a spare: a node without data
 };

@@ -15,7 +15,6 @@ absl::StatusOr<ClusterMembers> Ask(const PeerUrl& url, const std::optional<TlsOp
   if (!key.empty() && connection.key() != key) return absl::UnavailableError("another member or program answers there");
   REGENT_RETURN_IF_ERROR(connection.Send(EncodeHello({.lane = Lane::kMembers})));
   REGENT_ASSIGN_OR_RETURN(const Frame frame, connection.Receive(deadline));
-  if (frame.kind == FrameKind::kMembers) return DecodeMembers(frame.payload);
   if (frame.kind == FrameKind::kKeyedMembers) return DecodeKeyedMembers(frame.payload);
   if (frame.kind == FrameKind::kRestoredMembers) return DecodeRestoredMembers(frame.payload);
   return absl::UnavailableError("unexpected answer");

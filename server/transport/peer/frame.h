@@ -31,7 +31,6 @@ enum class FrameKind : uint8_t {
   kRefusal = 3,
   kRaftMessage = 4,      // message_codec.h
   kNote = 5,             // note_codec.h
-  kMembers = 6,          // hello.h
   kJoin = 7,             // join_requests.h
   kKeyedMembers = 8,     // hello.h
   kRestoredMembers = 9,  // hello.h

@@ -17,6 +17,7 @@ namespace {
 
 constexpr std::string_view kMagic = "REGENT PEER\n";
 constexpr size_t kNumbersBytes = 2 + 2 + 1 + 3 * 8;
+constexpr size_t kSenderBytes = 8 + 1 + 3 * 8;  // after the URLs
 constexpr size_t kLogEndBytes = 2 * sizeof(uint64_t);
 constexpr size_t kUrlNumbersBytes = 1 + 2 + 2;
 constexpr uint8_t kSecureFlag = 1, kUnixFlag = 2;
@@ -47,7 +48,7 @@ void AppendUrls(std::string& out, const std::vector<PeerUrl>& urls) {
 // Removes the URLs from the front of `bytes`.
 absl::StatusOr<std::vector<PeerUrl>> TakeUrls(std::string_view& bytes) {
   std::vector<PeerUrl> urls;
-  if (bytes.empty()) return urls;
+  if (bytes.empty()) return absl::InvalidArgumentError("truncated hello");
   const auto count = static_cast<uint8_t>(bytes[0]);
   bytes.remove_prefix(1);
   if (count > kHelloUrlsMax) return absl::InvalidArgumentError("too many URLs in the hello");
@@ -98,7 +99,7 @@ std::string EncodeHello(const Hello& hello) {
   frame.push_back(static_cast<char>(hello.command_format));
   AppendU64(frame, hello.last_index.value);
   AppendU64(frame, hello.process);
-  if (hello.version_max >= storage::kPeerVersionWithOrigin) AppendU64(frame, hello.origin);
+  AppendU64(frame, hello.origin);
   EndFrame(frame);
   return frame;
 }
@@ -123,14 +124,6 @@ std::string EncodeRefusal(const Refusal& refusal) {
   return frame;
 }
 
-std::string EncodeMembers(const ClusterMembers& all) {
-  std::string frame = BeginFrame(FrameKind::kMembers);
-  api::AppendVarint(frame, all.cluster_id);
-  frame += storage::EncodeCommand({.body = api::MemberBootstrapRequest{.members = all.members}});
-  EndFrame(frame);
-  return frame;
-}
-
 std::string EncodeKeyedMembers(const ClusterMembers& all) {
   std::string frame = BeginFrame(all.origin == 0 ? FrameKind::kKeyedMembers : FrameKind::kRestoredMembers);
   if (all.origin != 0) AppendU64(frame, all.origin);
@@ -144,14 +137,6 @@ std::string EncodeKeyedMembers(const ClusterMembers& all) {
   frame += storage::EncodeCommand({.body = api::MemberBootstrapRequest{.members = std::move(unkeyed)}});
   EndFrame(frame);
   return frame;
-}
-
-absl::StatusOr<ClusterMembers> DecodeMembers(std::string_view payload) {
-  storage::RowReader reader(payload);
-  const uint64_t cluster_id = reader.Varint();
-  if (reader.malformed()) return absl::InvalidArgumentError("truncated member list");
-  REGENT_ASSIGN_OR_RETURN(std::vector<api::Member> members, DecodeMemberCommand(reader.rest()));
-  return ClusterMembers{.cluster_id = cluster_id, .members = std::move(members)};
 }
 
 absl::StatusOr<ClusterMembers> DecodeKeyedMembers(std::string_view payload) {
@@ -185,44 +170,33 @@ absl::StatusOr<Hello> DecodeHello(std::string_view payload) {
               .from = {storage::GetU64(payload.data() + 13)},
               .to = {storage::GetU64(payload.data() + 21)},
               .urls = {},
-              .incarnation = 0,
               .command_format = 1,
-              .last_index = {},
-              .process = 0};
+              .last_index = {}};
   if (hello.version_min > hello.version_max)
     return absl::InvalidArgumentError("the hello has an empty range of versions");
   if (hello.from == raft::kNobody && hello.lane != Lane::kMembers && hello.lane != Lane::kJoin)
     return absl::InvalidArgumentError("the hello has no sender");
+  if (hello.version_max < kPeerVersionMin) return hello;  // enough to tell the sender why it is refused
   payload.remove_prefix(kNumbersBytes);
   REGENT_ASSIGN_OR_RETURN(hello.urls, TakeUrls(payload));
-  if (payload.empty()) return hello;
-  if (payload.size() < sizeof hello.incarnation) return absl::InvalidArgumentError("truncated hello");
+  if (payload.size() < kSenderBytes) return absl::InvalidArgumentError("truncated hello");
   hello.incarnation = storage::GetU64(payload.data());
-  payload.remove_prefix(sizeof hello.incarnation);
-  if (payload.empty()) return hello;
-  hello.command_format = static_cast<uint8_t>(payload[0]);
-  payload.remove_prefix(1);
-  if (payload.empty()) return hello;
-  if (payload.size() < 2 * sizeof(uint64_t)) return absl::InvalidArgumentError("truncated hello");
-  hello.last_index = {storage::GetU64(payload.data())};
-  hello.process = storage::GetU64(payload.data() + sizeof(uint64_t));
-  payload.remove_prefix(2 * sizeof(uint64_t));
-  if (payload.empty() || hello.version_max < storage::kPeerVersionWithOrigin) return hello;
-  if (payload.size() < sizeof hello.origin) return absl::InvalidArgumentError("truncated hello");
-  hello.origin = storage::GetU64(payload.data());
+  hello.command_format = static_cast<uint8_t>(payload[8]);
+  hello.last_index = {storage::GetU64(payload.data() + 9)};
+  hello.process = storage::GetU64(payload.data() + 17);
+  hello.origin = storage::GetU64(payload.data() + 25);
   hello.cluster_id ^= hello.origin;
   return hello;
 }
 
 absl::StatusOr<Welcome> DecodeWelcome(std::string_view payload) {
-  if (payload.size() < 2) return absl::InvalidArgumentError("truncated welcome");
+  if (payload.size() < 3) return absl::InvalidArgumentError("truncated welcome");
   const uint16_t version = GetU16(payload);
   if (version < kPeerVersionMin || version > kPeerVersionMax) {
     return absl::InvalidArgumentError("the welcome names version " + std::to_string(version) +
                                       ", which this member did not offer");
   }
-  return Welcome{.version = version,
-                 .command_format = payload.size() < 3 ? uint8_t{1} : static_cast<uint8_t>(payload[2])};
+  return Welcome{.version = version, .command_format = static_cast<uint8_t>(payload[2])};
 }
 
 Refusal DecodeRefusal(std::string_view payload) {

@@ -6,24 +6,21 @@
 // kilobytes of memory for a few seconds.
 //
 //   hello     "REGENT PEER\n", version_min u16, version_max u16, lane u8, cluster u64, from u64, to u64, urls,
-//             incarnation u64 of the sender (optional), command_format u8 (optional), last_index u64 and process u64
-//             (optional, together), origin u64 (if version_max is 2 or more); all numbers little-endian
-//   urls      count u8, then per URL: flags u8 (1 TLS, 2 unix socket), port u16, length u16, host or path; optional
-//   welcome   version u16, command_format u8 (optional)
+//             incarnation u64 of the sender, command_format u8, last_index u64, process u64, origin u64; all numbers
+//             little-endian
+//   urls      count u8, then per URL: flags u8 (1 TLS, 2 unix socket), port u16, length u16, host or path
+//   welcome   version u16, command_format u8
 //   refusal   reason u8, then for reason 6: term u64, index u64; text
-//   members   cluster ID as a varint, then the encoded MemberBootstrapRequest command (storage/state/command.h)
 //   keyed     cluster ID as a varint, number of members as a varint, the key of each (its length as a varint, then its
-//             bytes), then the command as above. Sent instead of `members` if the hello's command_format is 2 or more
-//   restored  origin u64, then as `keyed`. Sent instead of both if the origin is not 0
+//             bytes), then the encoded MemberBootstrapRequest command (storage/state/command.h)
+//   restored  origin u64, then as `keyed`. Sent instead if the origin is not 0
 //
-// The hello's field `cluster` is the cluster ID xor the origin. So a program that knows no origins takes the sender for a
-// member of another cluster, and never tells it to end.
+// The hello's field `cluster` is the cluster ID xor the origin.
 //
 // Later versions may append fields, which earlier versions skip. The fields above never change. Each side sends the
 // range of versions that it supports, so members of adjacent versions find a common one.
 //
 // command_format is the newest format of the log's commands that the sender can read (server/core/replica/command_format.h).
-// Without the field it is 1.
 #pragma once
 
 #include <cstdint>
@@ -72,7 +69,7 @@ struct Hello {
   uint8_t command_format = storage::NewestCommandFormat();
   // Both reveal a copied data directory (copies.h).
   raft::Index last_index;  // of the sender's log when its process started
-  uint64_t process = 0;    // random number of the sender's process; 0: a version that sends none
+  uint64_t process = 0;    // random number of the sender's process
   uint64_t origin = 0;     // storage::NodeFacts::origin
   bool operator==(const Hello&) const = default;
 };
@@ -97,7 +94,7 @@ enum class RefusalReason : uint8_t {
   kRemoved = 4,         // the sender was removed from the cluster; to a newcomer: its key is not admitted
   kForgot = 5,          // the sender has a member's ID, but another data directory or another key
   kRecovered = 6,       // the cluster continued without the sender (server/healing/history/left_behind.h)
-  kCopy = 7,            // another process of the sender's member is running (copies.h)
+  kCopy = 7,            // another process of the sender's member runs (copies.h), or has a newcomer's name or URL
   kKeyInUse = 8,        // to a newcomer: a member has the same key, so the machine is a copy
   kTryAgain = 9,        // to a newcomer: the request failed for a reason that will pass
   kUnknownMember = 10,  // the receiver does not know the sender yet, and asks other members (introductions.h)
@@ -118,11 +115,9 @@ struct Refusal {
 std::string EncodeHello(const Hello& hello);
 std::string EncodeWelcome(const Welcome& welcome);
 std::string EncodeRefusal(const Refusal& refusal);
-std::string EncodeMembers(const ClusterMembers& all);
 std::string EncodeKeyedMembers(const ClusterMembers& all);  // `keyed` or `restored`
 
 // Each decodes the payload of a frame. Errors: InvalidArgument.
-absl::StatusOr<ClusterMembers> DecodeMembers(std::string_view payload);
 absl::StatusOr<ClusterMembers> DecodeKeyedMembers(std::string_view payload);
 absl::StatusOr<ClusterMembers> DecodeRestoredMembers(std::string_view payload);
 absl::StatusOr<Hello> DecodeHello(std::string_view payload);

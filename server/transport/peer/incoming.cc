@@ -9,7 +9,6 @@
 #include "server/transport/peer/join_requests.h"
 #include "server/transport/peer/message_codec.h"
 #include "server/transport/peer/note_codec.h"
-#include "storage/disk/formats.h"
 
 namespace regent::server {
 namespace {
@@ -120,13 +119,8 @@ void Incoming::OnFrame(const Frame& frame) {
 void Incoming::OnHello(std::string_view payload) {
   const absl::StatusOr<Hello> hello = DecodeHello(payload);
   if (!hello.ok()) return Drop(std::string(hello.status().message()));
-  if (hello->lane == Lane::kMembers) return AnswerMembers(*hello);
+  if (hello->lane == Lane::kMembers) return AnswerMembers();
   if (hello->lane == Lane::kJoin) {
-    if (options_.origin != 0 && hello->version_max < storage::kPeerVersionWithOrigin) {
-      stream_.Write(
-          EncodeRefusal({RefusalReason::kVersion, "a newer version of Regent restored it: upgrade this node"}));
-      return Drop("a newcomer's version is too old for a restored cluster");
-    }
     if (environment_.events.check_format &&
         !environment_.events.check_format(raft::kNobody, hello->command_format).ok()) {
       stream_.Write(EncodeRefusal({RefusalReason::kVersion, "it runs a newer version of Regent: upgrade this node"}));
@@ -153,14 +147,14 @@ void Incoming::OnHello(std::string_view payload) {
   if (const std::string host = LocalHost(fd()); host != address()) environment_.events.on_reached(hello->from, host);
 }
 
-void Incoming::AnswerMembers(const Hello& hello) {
+void Incoming::AnswerMembers() {
   if (options_.keys != nullptr && !key_.empty() && !options_.keys->MayListMembers(key_)) {
     return Drop("a process whose key no member has asked for the member list");
   }
   if (environment_.events.members) {
     const ClusterMembers all{
         .cluster_id = options_.cluster_id, .members = environment_.events.members(), .origin = options_.origin};
-    stream_.Write(hello.command_format >= 2 || all.origin != 0 ? EncodeKeyedMembers(all) : EncodeMembers(all));
+    stream_.Write(EncodeKeyedMembers(all));
   }
   state_ = State::kDropped;
 }
@@ -195,6 +189,7 @@ void Incoming::OnRaftMessage(std::string_view payload) {
 
 void Incoming::OnNote(std::string_view payload) {
   absl::StatusOr<PeerNote> note = DecodeNote(payload);
+  if (absl::IsUnimplemented(note.status())) return;
   if (!note.ok()) return Drop(std::string(note.status().message()));
   environment_.events.on_note(hello_->from, *std::move(note));
 }

@@ -62,7 +62,7 @@ class Incoming {
   bool ServePage();
   void OnFrame(const Frame& frame);
   void OnHello(std::string_view payload);
-  void AnswerMembers(const Hello& hello);
+  void AnswerMembers();
   void OnJoin(const Frame& frame);
   std::optional<Refusal> Judge(const Hello& hello) const;
   void OnRaftMessage(std::string_view payload);

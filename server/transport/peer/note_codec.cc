@@ -10,6 +10,8 @@
 #include "api/contract/wire.h"
 #include "raft/configuration.h"
 #include "server/transport/peer/message_codec.h"
+#include "server/transport/peer/note_schema.h"
+#include "storage/disk/formats.h"
 #include "storage/disk/row_reader.h"
 #include "storage/disk/row_writer.h"
 
@@ -30,29 +32,23 @@ enum class NoteKind : uint8_t {
   kSnapshotFetch = 6,
   kSnapshotPiece = 7,
   kSnapshotEnd = 8,
-  kMemberReport = 9,
   kStopRequest = 10,
   kStopAnswer = 11,
   kHashQuestion = 12,
   kHashAnswer = 13,
-  kDetailedReport = 14,
   kCopyRequest = 15,
-  kReportWithOffer,
-  kReportWithCopies,
-  kOfferToLead,
-  kReportWithProgress,
-  kReportWithWitness,
-  kBucketProbe,
-  kProbeAnswer,
-  kReportWithFingerprint,
+  kOfferToLead = 18,
+  kReport = 19,
+  kReportWithWitness = 20,
+  kBucketProbe = 21,
+  kProbeAnswer = 22,
+  kReportWithFingerprint = 23,
+  kMessage = 24,
 };
 
 NoteKind KindOf(const ReportDetails& details) {
-  if (!details.offer.has_value()) return NoteKind::kDetailedReport;
-  if (!details.progress.has_value())
-    return details.copies.empty() ? NoteKind::kReportWithOffer : NoteKind::kReportWithCopies;
   if (details.fingerprint.has_value()) return NoteKind::kReportWithFingerprint;
-  return details.witness.has_value() ? NoteKind::kReportWithWitness : NoteKind::kReportWithProgress;
+  return details.witness.has_value() ? NoteKind::kReportWithWitness : NoteKind::kReport;
 }
 
 // ---- encoding ------------------------------------------------------------------------------------------------------
@@ -95,7 +91,7 @@ struct NoteWriter {
     AppendEnum(out, note.outcome);
     AppendSigned(out, note.ttl);
     AppendSigned(out, note.granted_ttl);
-    AppendTexts(out, note.keys);
+    out.push_back(0);
   }
   void operator()(const SnapshotOffer& note) const {
     AppendEnum(out, NoteKind::kSnapshotOffer);
@@ -149,14 +145,14 @@ struct NoteWriter {
     for (const int64_t revision : {note.compacted, note.revision}) AppendSigned(out, revision);
   }
   void operator()(const MemberReport& note) const {
-    AppendEnum(out, note.details.has_value() ? KindOf(*note.details) : NoteKind::kMemberReport);
+    AppendEnum(out, KindOf(note.details));
     for (const uint64_t number : {note.leader.value, note.last_term.value, note.last_index.value, note.applied.value,
                                   static_cast<uint64_t>(note.step.count())}) {
       AppendVarint(out, number);
     }
     AppendEnum(out, note.has_space);
     AppendEnum(out, note.stopping);
-    if (note.details.has_value()) Append(*note.details);
+    Append(note.details);
   }
   void Append(const ReportDetails& details) const {
     for (const uint64_t number :
@@ -170,27 +166,24 @@ struct NoteWriter {
     for (const uint64_t number : {details.data_bytes, details.free_bytes, details.repairs}) AppendVarint(out, number);
     AppendText(out, details.version);
     AppendText(out, details.problem);
-    if (!details.offer.has_value()) return;
-    const Capacity& capacity = details.offer->capacity;
+    const Capacity& capacity = details.capacity;
     for (const uint64_t bytes : {capacity.disk_bytes, capacity.memory_bytes}) AppendVarint(out, bytes);
     for (const uint8_t percent : {capacity.cpu_pressure, capacity.io_pressure, capacity.memory_pressure})
       AppendEnum(out, percent);
-    AppendEnum(out, details.offer->may_be_spare);
-    if (details.copies.empty() && !details.progress.has_value()) return;
+    AppendEnum(out, details.may_be_spare);
     AppendVarint(out, details.copies.size());
     for (const CopyProgress& copy : details.copies) {
       for (const uint64_t number : {copy.from, copy.to, copy.bytes, copy.total_bytes, copy.bytes_per_second})
         AppendVarint(out, number);
       AppendEnum(out, copy.is_repair);
     }
-    if (!details.progress.has_value()) return;
-    AppendEnum(out, details.progress->ailment);
-    AppendVarint(out, static_cast<uint64_t>(details.progress->store_wait.count()));
-    AppendVarint(out, static_cast<uint64_t>(details.progress->uptime.count()));
-    AppendVarint(out, details.progress->leases_max);
-    AppendVarint(out, details.progress->unreached.size());
-    for (const raft::NodeId id : details.progress->unreached) AppendVarint(out, id.value);
-    AppendText(out, details.progress->padding);
+    AppendEnum(out, details.progress.ailment);
+    AppendVarint(out, static_cast<uint64_t>(details.progress.store_wait.count()));
+    AppendVarint(out, static_cast<uint64_t>(details.progress.uptime.count()));
+    AppendVarint(out, details.progress.leases_max);
+    AppendVarint(out, details.progress.unreached.size());
+    for (const raft::NodeId id : details.progress.unreached) AppendVarint(out, id.value);
+    AppendText(out, details.progress.padding);
     if (details.fingerprint.has_value()) {
       AppendVarint(out, details.fingerprint->term.value);
       AppendVarint(out, details.fingerprint->crc);
@@ -231,8 +224,7 @@ struct NoteWriter {
 
 // ---- decoding ------------------------------------------------------------------------------------------------------
 
-constexpr uint64_t kTextsMax = 1 << 20;           // per note; a decoded text needs more memory than its encoding
-constexpr uint64_t kTimeMax = uint64_t{1} << 40;  // microseconds
+constexpr uint64_t kTextsMax = 1 << 20;  // per note; a decoded text needs more memory than its encoding
 
 // After the first invalid value `bad` stays set, and all further values are empty.
 struct NoteReader {
@@ -298,7 +290,7 @@ struct NoteReader {
   bool Flag() { return EnumByte(uint8_t{1}) != 0; }
   std::chrono::microseconds Time() {
     const uint64_t value = rest.Varint();
-    bad = bad || value > kTimeMax;
+    bad = bad || value > kNoteTimeMax;
     return std::chrono::microseconds(bad ? 0 : value);
   }
   MemberReport Report() {
@@ -308,58 +300,54 @@ struct NoteReader {
             .applied = {Position()},
             .step = Time(),
             .has_space = Flag(),
-            .stopping = Flag()};
+            .stopping = Flag(),
+            .details = Details()};
   }
-  MemberReport DetailedReport() {
-    MemberReport report = Report();
-    report.details = ReportDetails{.applied = {{Position()}, {Position()}},
-                                   .receiver_applied = {Position()},
-                                   .receiver_conflicts = Flag(),
-                                   .outdated = Flag(),
-                                   .silent = Members(),
-                                   .quota_bytes = Signed(),
-                                   .data_bytes = Position(),
-                                   .free_bytes = Position(),
-                                   .repairs = Varint(),
-                                   .version = Text(),
-                                   .problem = Text()};
-    return report;
-  }
-  MemberReport ReportWithOffer() {
+  ReportDetails Details() {
     constexpr uint8_t kPercentMax = 100;
-    MemberReport report = DetailedReport();
-    report.details->offer = ReportOffer{
-        {Position(), Position(), EnumByte(kPercentMax), EnumByte(kPercentMax), EnumByte(kPercentMax)}, Flag()};
-    return report;
+    return {
+        .applied = {{Position()}, {Position()}},
+        .receiver_applied = {Position()},
+        .receiver_conflicts = Flag(),
+        .outdated = Flag(),
+        .silent = Members(),
+        .quota_bytes = Signed(),
+        .data_bytes = Position(),
+        .free_bytes = Position(),
+        .repairs = Varint(),
+        .version = Text(),
+        .problem = Text(),
+        .capacity = {Position(), Position(), EnumByte(kPercentMax), EnumByte(kPercentMax), EnumByte(kPercentMax)},
+        .may_be_spare = Flag(),
+        .copies = Copies(),
+        .progress = {EnumByte(Ailment::kCutOff), Time(), std::chrono::seconds(Hash()), Varint(), Members(), Text()}};
   }
-  MemberReport ReportWithCopies(uint64_t count_min) {
-    MemberReport report = ReportWithOffer();
+  std::vector<CopyProgress> Copies() {
+    std::vector<CopyProgress> copies;
     const uint64_t count = Varint();
-    bad = failed() || count < count_min || count > kTextsMax;
+    bad = failed() || count > kTextsMax;
     for (uint64_t i = 0; i < count && !bad; ++i) {
-      const CopyProgress copy{Varint(), Varint(), Varint(), Varint(), Varint(), Flag()};
-      report.details->copies.push_back(copy);
-      bad = failed() || copy.bytes > copy.total_bytes;
+      copies.push_back({Varint(), Varint(), Varint(), Varint(), Varint(), Flag()});
+      bad = failed() || copies.back().bytes > copies.back().total_bytes;
     }
-    return report;
+    return copies;
   }
-  MemberReport ReportWithProgress() {
-    MemberReport report = ReportWithCopies(0);
-    report.details->progress = {
-        EnumByte(Ailment::kCutOff), Time(), std::chrono::seconds(Hash()), Varint(), Members(), Text()};
-    return report;
+  LeaseAnswer Lease() {
+    const LeaseAnswer answer{Varint(), EnumByte(LeaseAnswer::Outcome::kStopped), Signed(), Signed()};
+    EnumByte(uint8_t{0});
+    return answer;
   }
   ReportWitness Witness() { return {Hash(), Flag(), Members(), Varint(), Flag(), Flag(), Flag(), Text()}; }
   MemberReport ReportWithWitness() {
-    MemberReport report = ReportWithProgress();
-    report.details->witness = Witness();
+    MemberReport report = Report();
+    report.details.witness = Witness();
     return report;
   }
   MemberReport ReportWithFingerprint() {
-    MemberReport report = ReportWithProgress();
-    report.details->fingerprint = {{Position()}, Hash()};
-    report.details->receiver_differs = Flag();
-    if (Flag()) report.details->witness = Witness();
+    MemberReport report = Report();
+    report.details.fingerprint = {{Position()}, Hash()};
+    report.details.receiver_differs = Flag();
+    if (Flag()) report.details.witness = Witness();
     return report;
   }
   std::vector<raft::NodeId> Members() {
@@ -381,14 +369,10 @@ PeerNote ReadNote(NoteReader& reader) {
       return WriteRefused{.sequence = reader.Varint(), .why = reader.Error()};
     case NoteKind::kLeaseQuestion:
       return LeaseQuestion{.number = reader.Varint(),
-                           .kind = reader.EnumByte(LeaseQuestion::Kind::kTimeToLiveAndKeys),
+                           .kind = reader.EnumByte(LeaseQuestion::Kind::kTimeToLive),
                            .lease = {reader.Signed()}};
     case NoteKind::kLeaseAnswer:
-      return LeaseAnswer{.number = reader.Varint(),
-                         .outcome = reader.EnumByte(LeaseAnswer::Outcome::kStopped),
-                         .ttl = reader.Signed(),
-                         .granted_ttl = reader.Signed(),
-                         .keys = reader.Texts()};
+      return reader.Lease();
     case NoteKind::kSnapshotOffer:
       return reader.Offer();
     case NoteKind::kSnapshotFetch:
@@ -398,16 +382,8 @@ PeerNote ReadNote(NoteReader& reader) {
           .number = reader.Varint(), .file = reader.Varint(), .offset = reader.Varint(), .bytes = reader.Text()};
     case NoteKind::kSnapshotEnd:
       return SnapshotEnd{.number = reader.Varint(), .installed = reader.Flag()};
-    case NoteKind::kMemberReport:
+    case NoteKind::kReport:
       return reader.Report();
-    case NoteKind::kDetailedReport:
-      return reader.DetailedReport();
-    case NoteKind::kReportWithOffer:
-      return reader.ReportWithOffer();
-    case NoteKind::kReportWithCopies:
-      return reader.ReportWithCopies(1);
-    case NoteKind::kReportWithProgress:
-      return reader.ReportWithProgress();
     case NoteKind::kReportWithWitness:
       return reader.ReportWithWitness();
     case NoteKind::kReportWithFingerprint:
@@ -433,6 +409,8 @@ PeerNote ReadNote(NoteReader& reader) {
                         .hash = reader.Hash(),
                         .compacted = reader.Signed(),
                         .revision = reader.Signed()};
+    case NoteKind::kMessage:
+      break;
   }
   reader.bad = true;
   return ForwardedWrites{};
@@ -440,9 +418,14 @@ PeerNote ReadNote(NoteReader& reader) {
 
 }  // namespace
 
-void AppendNote(std::string& out, const PeerNote& note) { std::visit(NoteWriter{out}, note); }
+void AppendNote(std::string& out, const PeerNote& note, uint8_t readable) {
+  if (readable <= storage::kPreviousFormat || !HasSchema(note)) return std::visit(NoteWriter{out}, note);
+  AppendEnum(out, NoteKind::kMessage);
+  AppendNoteMessage(out, note);
+}
 
 absl::StatusOr<PeerNote> DecodeNote(std::string_view payload) {
+  if (payload.starts_with(static_cast<char>(NoteKind::kMessage))) return ParseNoteMessage(payload.substr(1));
   NoteReader reader{RowReader(payload)};
   PeerNote note = ReadNote(reader);
   if (reader.failed()) {

@@ -65,7 +65,6 @@ class EpollTransport final : public TcpTransport {
 
  private:
   std::shared_ptr<Outgoing> Find(Place to) const;
-  bool SendFrames(Place to, std::string frames);
 
   void Run();
   bool NeedsTick() const;
@@ -187,26 +186,25 @@ void EpollTransport::Send(std::vector<raft::Message> messages) {
       all += frame;
     }
   }
-  for (auto& [to, bytes] : frames) SendFrames({to, Lane::kRaft}, std::move(bytes));
+  for (auto& [to, bytes] : frames) {
+    if (const std::shared_ptr<Outgoing> outgoing = Find({to, Lane::kRaft})) outgoing->Send(std::move(bytes));
+  }
 }
 
 bool EpollTransport::Tell(raft::NodeId to, PeerNote note) {
-  std::string frame = BeginFrame(FrameKind::kNote);
-  AppendNote(frame, note);
-  EndFrame(frame);
   const Lane lane = std::holds_alternative<SnapshotPiece>(note) ? Lane::kBulk : Lane::kRaft;
-  return SendFrames({to, lane}, std::move(frame));
+  const std::shared_ptr<Outgoing> outgoing = Find({to, lane});
+  if (outgoing == nullptr) return false;
+  std::string frame = BeginFrame(FrameKind::kNote);
+  AppendNote(frame, note, outgoing->command_format().value_or(0));
+  EndFrame(frame);
+  return outgoing->Send(std::move(frame));
 }
 
 std::shared_ptr<Outgoing> EpollTransport::Find(Place to) const {
   const MutexLock lock(mutex_);
   const auto found = outgoing_.find(to);
   return found == outgoing_.end() ? nullptr : found->second;
-}
-
-bool EpollTransport::SendFrames(Place to, std::string frames) {
-  const std::shared_ptr<Outgoing> outgoing = Find(to);
-  return outgoing != nullptr && outgoing->Send(std::move(frames));
 }
 
 // ---- the transport's thread ----------------------------------------------------------------------------------------

@@ -36,39 +36,35 @@ std::optional<CopyProgress> CopyToThirdSeenBy(VirtualCluster& cluster, uint64_t 
   return cluster.Await<ClusterStatus>(read)->members[2].copy;
 }
 
-TEST(CopyProgressTest, AllMembersShowASnapshotExceptThoseThatCannotReadTheReport) {
+TEST(CopyProgressTest, AllMembersShowASnapshot) {
   constexpr double kRate = 100'000;
-  for (const int format : {storage::kCopyReportsFormat - 1, int{storage::kCopyReportsFormat}}) {
-    VirtualCluster cluster(3, [format](NodeOptions& options) {
-      options.flush.entries_max = 50;
-      options.flush.log_entries_kept = 10;
-      options.snapshots = {.piece_bytes = 16 << 10, .rates = {.highest = static_cast<uint64_t>(kRate)}};
-      options.raft.memory_tail_bytes_max = 64 << 10;
-      if (options.member_id == 2) options.command_format_max = static_cast<uint8_t>(format);
-    });
-    const uint64_t leader = cluster.AwaitLeader();
-    cluster.RunFor(std::chrono::seconds(3));
-    ASSERT_TRUE(
-        cluster.Await<std::monostate>([&](auto done) { cluster.node(leader).MoveLeader(1, std::move(done)); }).ok());
-    cluster.network().Isolate(3);
-    for (int i = 0; i < 200; ++i) {
-      ASSERT_TRUE(cluster.Put(1, "key", std::string(20'000, 'v')).ok());
-      cluster.RunFor(std::chrono::milliseconds(100));
-    }
-    cluster.network().Heal();
-    cluster.RunFor(std::chrono::seconds(20));
-    for (const uint64_t id : {1, 2, 3}) {
-      const std::optional<CopyProgress> copy = CopyToThirdSeenBy(cluster, id);
-      ASSERT_EQ(copy.has_value(), id != 2 || format == storage::kCopyReportsFormat) << id;
-      if (!copy.has_value()) continue;
-      EXPECT_EQ(copy->from, 1u);
-      EXPECT_NEAR(static_cast<double>(copy->total_bytes), 4e6, 1e5);
-      EXPECT_NEAR(static_cast<double>(copy->bytes_per_second), kRate, kRate / 10);
-    }
-    cluster.RunFor(std::chrono::seconds(40));
-    EXPECT_EQ(cluster.snapshots_installed(3), 1);
-    for (const uint64_t id : {1, 2, 3}) EXPECT_FALSE(CopyToThirdSeenBy(cluster, id).has_value()) << id;
+  VirtualCluster cluster(3, [](NodeOptions& options) {
+    options.flush.entries_max = 50;
+    options.flush.log_entries_kept = 10;
+    options.snapshots = {.piece_bytes = 16 << 10, .rates = {.highest = static_cast<uint64_t>(kRate)}};
+    options.raft.memory_tail_bytes_max = 64 << 10;
+  });
+  const uint64_t leader = cluster.AwaitLeader();
+  cluster.RunFor(std::chrono::seconds(3));
+  ASSERT_TRUE(
+      cluster.Await<std::monostate>([&](auto done) { cluster.node(leader).MoveLeader(1, std::move(done)); }).ok());
+  cluster.network().Isolate(3);
+  for (int i = 0; i < 200; ++i) {
+    ASSERT_TRUE(cluster.Put(1, "key", std::string(20'000, 'v')).ok());
+    cluster.RunFor(std::chrono::milliseconds(100));
   }
+  cluster.network().Heal();
+  cluster.RunFor(std::chrono::seconds(20));
+  for (const uint64_t id : {1, 2, 3}) {
+    const std::optional<CopyProgress> copy = CopyToThirdSeenBy(cluster, id);
+    ASSERT_TRUE(copy.has_value()) << id;
+    EXPECT_EQ(copy->from, 1u);
+    EXPECT_NEAR(static_cast<double>(copy->total_bytes), 4e6, 1e5);
+    EXPECT_NEAR(static_cast<double>(copy->bytes_per_second), kRate, kRate / 10);
+  }
+  cluster.RunFor(std::chrono::seconds(40));
+  EXPECT_EQ(cluster.snapshots_installed(3), 1);
+  for (const uint64_t id : {1, 2, 3}) EXPECT_FALSE(CopyToThirdSeenBy(cluster, id).has_value()) << id;
 }
 
 }  // namespace

@@ -17,7 +17,7 @@ using std::chrono::seconds;
 using ::testing::HasSubstr;
 using enum storage::UpgradeChoice::Kind;
 
-constexpr uint8_t kOld = 15;
+constexpr uint8_t kOld = storage::kPreviousFormat;
 constexpr uint8_t kNew = storage::kCommandFormatNewest;
 constexpr seconds kPeriod{100};
 
@@ -79,7 +79,8 @@ TEST(RollbackPeriod, BeginsWithTheLastUpgradeAndIgnoresTheWallClock) {
   upgrade.cluster.RunFor(2 * kPeriod);
   EXPECT_EQ(upgrade.StatusOn(1).value().ends, std::nullopt);
   upgrade.Install(3, kNew);
-  const absl::Status refused = upgrade.cluster.Propose(1, api::SettingRequest{"text/name", "a"}).status();
+  const absl::Status refused =
+      upgrade.cluster.Propose(1, api::FormatRaiseRequest{.format = kNew, .version = "new"}).status();
   EXPECT_THAT(std::string(refused.message()), HasSubstr("regent set upgrade=finish"));
   upgrade.ExpectRiseIn(kPeriod);
   EXPECT_FALSE(upgrade.StatusOn(1).has_value());

@@ -15,11 +15,15 @@ using storage::UpgradeChoice;
 using storage::UpgradeProgress;
 using enum UpgradeChoice::Kind;
 
-// All nodes have read format 18 for so long, and the leader has saved that.
+constexpr uint8_t kBefore = storage::kPreviousFormat;
+constexpr uint8_t kAfter = kBefore + 1;
+
+// All nodes have read the new format for so long, and the leader has saved that.
 UpgradeFacts After(seconds waited) {
-  return {.format = 15,
-          .readable = {18, 18, 18},
-          .record = {.choice = {}, .progress = {18, waited, 7}},
+  return {.format = kBefore,
+          .own = kAfter,
+          .readable = {kAfter, kAfter, kAfter},
+          .record = {.choice = {}, .progress = {kAfter, waited, 7}},
           .term = {7},
           .previous_term = {5},
           .period = days(7)};
@@ -30,7 +34,7 @@ TEST(UpgradeRules, TheFormatRisesWhenTheWholePeriodHasPassed) {
   facts.unsaved = seconds(59);
   EXPECT_EQ(NextUpgradeStep(facts), UpgradeStep(KeepFormat()));
   facts.unsaved = seconds(60);
-  EXPECT_EQ(NextUpgradeStep(facts), UpgradeStep(RaiseFormat{18}));
+  EXPECT_EQ(NextUpgradeStep(facts), UpgradeStep(RaiseFormat{kAfter}));
 }
 
 TEST(UpgradeRules, TheLeaderSavesEveryTenMinutes) {
@@ -38,22 +42,22 @@ TEST(UpgradeRules, TheLeaderSavesEveryTenMinutes) {
   facts.unsaved = minutes(10) - seconds(1);
   EXPECT_EQ(NextUpgradeStep(facts), UpgradeStep(KeepFormat()));
   facts.unsaved = minutes(10);
-  EXPECT_EQ(NextUpgradeStep(facts), UpgradeStep(UpgradeProgress{18, days(1) + minutes(10), 7}));
+  EXPECT_EQ(NextUpgradeStep(facts), UpgradeStep(UpgradeProgress{kAfter, days(1) + minutes(10), 7}));
   facts.record = {};
-  EXPECT_EQ(NextUpgradeStep(facts), UpgradeStep(UpgradeProgress{18, minutes(10), 7}));
+  EXPECT_EQ(NextUpgradeStep(facts), UpgradeStep(UpgradeProgress{kAfter, minutes(10), 7}));
 }
 
 TEST(UpgradeRules, ASilentNodeHoldsTheFormatBackAndKeepsTheProgress) {
   UpgradeFacts facts = After(days(7));
-  facts.readable = {18, 0, 18};
+  facts.readable = {kAfter, 0, kAfter};
   EXPECT_EQ(NextUpgradeStep(facts), UpgradeStep(KeepFormat()));
-  facts.record.choice = {kFinish, 18};
+  facts.record.choice = {kFinish, kAfter};
   EXPECT_EQ(NextUpgradeStep(facts), UpgradeStep(KeepFormat()));
 }
 
 TEST(UpgradeRules, ANodeThatHasGoneBackErasesTheProgressOnce) {
   UpgradeFacts facts = After(days(6));
-  facts.readable = {18, 0, 15};
+  facts.readable = {kAfter, 0, kBefore};
   EXPECT_EQ(NextUpgradeStep(facts), UpgradeStep(UpgradeProgress()));
   facts.record.progress = {};
   EXPECT_EQ(NextUpgradeStep(facts), UpgradeStep(KeepFormat()));
@@ -63,40 +67,40 @@ TEST(UpgradeRules, ANewLeaderContinuesUnlessAnUnknownLeaderCameBetween) {
   UpgradeFacts facts = After(days(6));
   facts.term = {10};
   facts.previous_term = {7};
-  EXPECT_EQ(NextUpgradeStep(facts), UpgradeStep(UpgradeProgress{18, days(6), 10}));
-  facts.readable = {18, 18, 0};
-  EXPECT_EQ(NextUpgradeStep(facts), UpgradeStep(UpgradeProgress{18, days(6), 10}));
-  facts.readable = {18};
+  EXPECT_EQ(NextUpgradeStep(facts), UpgradeStep(UpgradeProgress{kAfter, days(6), 10}));
+  facts.readable = {kAfter, kAfter, 0};
+  EXPECT_EQ(NextUpgradeStep(facts), UpgradeStep(UpgradeProgress{kAfter, days(6), 10}));
+  facts.readable = {kAfter};
   facts.record.progress.waited = days(7);
   facts.previous_term = {8};
   EXPECT_EQ(NextUpgradeStep(facts), UpgradeStep(UpgradeProgress()));
 }
 
 TEST(UpgradeRules, AFurtherUpgradeHasAPeriodOfItsOwn) {
-  for (const uint8_t format : {15, 18}) {
+  for (const uint8_t format : {kBefore, kAfter}) {
     UpgradeFacts facts = After(days(7));
     facts.format = format;
-    facts.readable = {19, 19, 19};
-    facts.record.choice = {kFinish, 18};
+    facts.readable = {kAfter + 1, kAfter + 1, kAfter + 1};
+    facts.record.choice = {kFinish, kAfter};
     facts.unsaved = minutes(10);
-    EXPECT_EQ(NextUpgradeStep(facts), UpgradeStep(UpgradeProgress{19, minutes(10), 7}));
+    EXPECT_EQ(NextUpgradeStep(facts), UpgradeStep(UpgradeProgress{kAfter + 1, minutes(10), 7}));
   }
 }
 
 TEST(UpgradeRules, AHoldOutlastsThePeriodWithoutFurtherWrites) {
   UpgradeFacts facts = After(days(6));
-  facts.record.choice = {kHold, 16};
+  facts.record.choice = {kHold, kBefore};
   facts.unsaved = days(100);
-  EXPECT_EQ(NextUpgradeStep(facts), UpgradeStep(UpgradeProgress{18, days(7), 7}));
+  EXPECT_EQ(NextUpgradeStep(facts), UpgradeStep(UpgradeProgress{kAfter, days(7), 7}));
   facts.record.progress.waited = days(7);
   EXPECT_EQ(NextUpgradeStep(facts), UpgradeStep(KeepFormat()));
 }
 
 TEST(UpgradeRules, FinishNeedsOnlyTheLastUpgrade) {
   UpgradeFacts facts = After(seconds(0));
-  facts.record = {.choice = {kFinish, 18}, .progress = {}};
-  EXPECT_EQ(NextUpgradeStep(facts), UpgradeStep(RaiseFormat{18}));
-  facts.readable = {18, 15};
+  facts.record = {.choice = {kFinish, kAfter}, .progress = {}};
+  EXPECT_EQ(NextUpgradeStep(facts), UpgradeStep(RaiseFormat{kAfter}));
+  facts.readable = {kAfter, kBefore};
   EXPECT_EQ(NextUpgradeStep(facts), UpgradeStep(KeepFormat()));
 }
 
@@ -105,8 +109,20 @@ TEST(UpgradeRules, NewAndImportedStoresDoNotWait) {
     UpgradeFacts facts = After(seconds(0));
     facts.format = format;
     facts.record = {};
-    EXPECT_EQ(NextUpgradeStep(facts), UpgradeStep(RaiseFormat{18}));
+    facts.readable = {kAfter, 0, kAfter};
+    EXPECT_EQ(NextUpgradeStep(facts), UpgradeStep(RaiseFormat{kAfter}));
+    facts.readable = {kAfter, 0, kBefore};
+    EXPECT_EQ(NextUpgradeStep(facts), UpgradeStep(RaiseFormat{kBefore}));
   }
+}
+
+TEST(UpgradeRules, AnOlderClusterGetsThePreviousFormatAtOnceUnlessItIsHeld) {
+  UpgradeFacts facts = After(seconds(0));
+  facts.format = storage::kSparesFormat;
+  facts.readable = {kAfter, 0, kAfter};
+  EXPECT_EQ(NextUpgradeStep(facts), UpgradeStep(RaiseFormat{kBefore}));
+  facts.record.choice = {kHold, kBefore};
+  EXPECT_EQ(NextUpgradeStep(facts), UpgradeStep(KeepFormat()));
 }
 
 TEST(UpgradeRecord, HasTheFormOfTokensThatAdmitNoNode) {

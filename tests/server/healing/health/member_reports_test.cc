@@ -15,7 +15,7 @@ namespace {
 using std::chrono::milliseconds;
 using std::chrono::seconds;
 
-constexpr raft::NodeId kObserver{1}, kOther{2}, kOld{3};
+constexpr raft::NodeId kObserver{1}, kOther{2}, kSilent{3};
 
 class RecordingTransport final : public Transport {
  public:
@@ -27,7 +27,7 @@ class RecordingTransport final : public Transport {
   std::optional<MonotonicTime> ConnectedSince(raft::NodeId) const override {
     return connects ? std::optional(MonotonicTime()) : std::nullopt;
   }
-  std::optional<uint8_t> CommandFormatOf(raft::NodeId peer) const override { return peer == kOld ? 1 : 2; }
+  std::optional<uint8_t> CommandFormatOf(raft::NodeId) const override { return std::nullopt; }
 
   std::vector<std::pair<raft::NodeId, MemberReport>> told;
   bool connects = true;
@@ -39,7 +39,6 @@ class MemberReportsTest : public ::testing::Test {
     options_.member_id = kObserver.value;
     own_.report = {.leader = kObserver, .last_term = {4}, .last_index = {100}, .applied = {100}};
     own_.committed = {.index = {100}, .term = {4}};
-    own_.cluster_format = 2;
     other_ = own_.report;
     reports_.emplace(*loop_, transport_, options_, [this] { return own_; });
     reports_->Tick(configuration_);
@@ -58,7 +57,7 @@ class MemberReportsTest : public ::testing::Test {
   std::unique_ptr<sim::SimulatedLoop> loop_ = scheduler_.NewLoop("raft");
   RecordingTransport transport_;
   NodeOptions options_;
-  raft::Configuration configuration_{.voters = {kObserver, kOther, kOld}};
+  raft::Configuration configuration_{.voters = {kObserver, kOther, kSilent}};
   MemberReports::Own own_;
   MemberReport other_;
   std::optional<MemberReports> reports_;
@@ -94,24 +93,17 @@ TEST_F(MemberReportsTest, EntriesStayInMemoryForARebootButNotForADeadMachine) {
   EXPECT_EQ(reports_->ShortestLog().value, 100U);
 }
 
-TEST_F(MemberReportsTest, EveryMemberThatCanReadAReportGetsOnePerSecond) {
+TEST_F(MemberReportsTest, EveryOtherMemberGetsAReportPerSecond) {
   Pass(seconds(10));
-  EXPECT_GE(transport_.told.size(), 10u);
-  EXPECT_LE(transport_.told.size(), 12u);
-  for (const auto& [to, report] : transport_.told) {
-    EXPECT_EQ(to, kOther);
+  std::map<raft::NodeId, int> counts;
+  for (auto [to, report] : transport_.told) {
+    ++counts[to];
+    report.details = {};
     EXPECT_EQ(report, own_.report);
   }
-}
-
-TEST_F(MemberReportsTest, AMemberWithAnOldProgramIsSilentButNeverLostUntilAllCanReport) {
-  own_.cluster_format = 1;
-  Pass(seconds(30));
-  EXPECT_EQ(reports_->Judge(kOld).state, MemberState::kUnreachable);
-  EXPECT_FALSE(reports_->Judge(kOld).lost);
-  own_.cluster_format = 2;
-  Pass(seconds(1));
-  EXPECT_TRUE(reports_->Judge(kOld).lost);
+  EXPECT_EQ(counts, (std::map<raft::NodeId, int>{{kOther, counts[kOther]}, {kSilent, counts[kOther]}}));
+  EXPECT_GE(counts[kOther], 10);
+  EXPECT_LE(counts[kOther], 12);
 }
 
 TEST_F(MemberReportsTest, AMemberThatIsFarBehindIsNotAble) {

@@ -29,12 +29,10 @@ TEST(ProgressRules, OldWorkIsAnOwnFaultOnlyIfAQuorumIsMuchFaster) {
   EXPECT_EQ(WithStoreWait(FactsBeside(1ms, 1s), 3s), Ailment::kOverloaded);
 }
 
-TEST(ProgressRules, OldReportsAndOldVersionsProveNothing) {
+TEST(ProgressRules, OldReportsProveNothing) {
   ProgressFacts facts = FactsBeside(1ms, 1ms);
   facts.others[{2}].age = 1s;
   EXPECT_EQ(WithStoreWait(facts, 1s), Ailment::kNone);
-  facts.others[{2}] = {.log = 1ms, .store = std::nullopt};
-  EXPECT_EQ(WithStoreWait(facts, 2s), Ailment::kNone);
 }
 
 TEST(ProgressRules, AMachineThatIsOffIsNoBrokenLink) {

@@ -71,15 +71,15 @@ class CheckInTest : public ::testing::Test, public storage::Bucket {
   int requests_ = 0;
   absl::Status listing_, puts_;
   CheckInPlan plan_{.witness = kTestedWitness, .self = {1}, .read = {{1}}, .applied = kOfImage, .may_search = true};
-  CheckInPlan writer_{.witness = kTestedWitness, .self = {8}, .read = {{8}}, .applied = kOfImage, .may_number = true};
-  CheckInPlan reader_{.witness = kTestedWitness, .self = {9}, .read = {{8}}, .may_number = true};  // as before a race
+  CheckInPlan writer_{.witness = kTestedWitness, .self = {8}, .read = {{8}}, .applied = kOfImage};
+  CheckInPlan reader_{.witness = kTestedWitness, .self = {9}, .read = {{8}}};  // as before a race
 };
 
 TEST_F(CheckInTest, AnImageThatKnowsNoCurrentIdFindsTheNewestCheckInAlsoAfterARestart) {
-  for (int start = 0; start < 2; ++start) {
+  for (const uint64_t start : {1, 2}) {
     const CheckInResult result = CheckIn(*this, plan_);
     EXPECT_TRUE(result.status.ok()) << result.status;
-    EXPECT_THAT(result.found, ElementsAre(Pair(plan_.self, CheckInRecord{kOfToday})));
+    EXPECT_THAT(result.found, ElementsAre(Pair(plan_.self, CheckInRecord{kOfToday, start})));
   }
 }
 
@@ -131,16 +131,11 @@ TEST_F(CheckInTest, AMalformedNewestCheckInIsReplaced) {
   EXPECT_EQ(Visit(reader_).found[{8}].number, 301U);
 }
 
-TEST_F(CheckInTest, AnUpgradeLeavesALastCheckInForImagesWithTheFormerProgram) {
-  const std::string former = CheckInName(kTestedWitness, {8}, 0);
-  writer_.may_number = false;
-  Visit(writer_);
+TEST_F(CheckInTest, ANumberedCheckInReplacesThatOfAnEarlierRelease) {
+  Store({8}, {kOfImage});
   EXPECT_EQ(Visit(reader_).found[{8}], CheckInRecord{kOfImage});
-  writer_.may_number = true;
   writer_.applied = kOfToday;
   for (int visit = 0; visit < 2; ++visit) Visit(writer_);
-  EXPECT_EQ(objects_[former], EncodeCheckIn({kOfToday}));
-  EXPECT_EQ(versions_[former], 2);
   EXPECT_EQ(Visit(reader_).found[{8}], (CheckInRecord{kOfToday, 2}));
 }
 

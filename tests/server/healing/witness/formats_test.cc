@@ -64,15 +64,14 @@ TEST(WitnessFormatsTest, ConfigurationWithPact) {
 
 TEST(WitnessFormatsTest, Notes) {
   const ReportWitness witness{9, true, {{4}}, 5, false, true, false, "p"};
-  const MemberReport report{
-      .details = ReportDetails{.offer = ReportOffer(), .progress = ReportProgress(), .witness = witness}};
+  const MemberReport report{.details = ReportDetails{.witness = witness}};
   const std::vector<std::pair<PeerNote, std::string>> notes = {
       {report, "\x09\1\1\4\5\0\1\0\1p"s},
       {BucketProbe{1, BucketProbe::Kind::kPut, "z", 2, "y"}, "\x15\1\1\1z\2\1y"},
       {ProbeAnswer{1, true, "no"}, "\x16\1\1\2no"}};
   for (const auto& [note, end] : notes) {
     std::string bytes;
-    AppendNote(bytes, note);
+    AppendNote(bytes, note, /*readable=*/18);
     EXPECT_TRUE(bytes.ends_with(end));
     EXPECT_EQ(DecodeNote(bytes).value(), note);
     for (size_t size = 0; size < bytes.size(); ++size) EXPECT_FALSE(DecodeNote(bytes.substr(0, size)).ok());

@@ -131,10 +131,6 @@ TEST(HelloTest, RoundTripsAndIgnoresFieldsOfLaterVersions) {
                     .command_format = 3,
                     .last_index = {0x1020304050607080},
                     .process = 0x0102030405060708};
-  const size_t urls_bytes = 1 + 5 + 12 + 5 + 14;
-  const size_t incarnation_bytes = 8;
-  const size_t format_bytes = 1;
-  const size_t process_bytes = 8 + 8 + 8;  // with the last index and the origin
   const std::string frame = EncodeHello(hello);
   FrameReader reader(kHelloBytesMax);
   Feed(reader, frame);
@@ -143,54 +139,17 @@ TEST(HelloTest, RoundTripsAndIgnoresFieldsOfLaterVersions) {
   const std::string payload((*found)->payload);
   EXPECT_EQ(*DecodeHello(payload), hello);
   EXPECT_EQ(*DecodeHello(payload + "more"), hello);
-  Hello without_process = hello;
-  without_process.last_index = {};
-  without_process.process = 0;
-  Hello without_format = without_process;
-  without_format.command_format = 1;
-  Hello without_incarnation = without_format;
-  without_incarnation.incarnation = 0;
-  Hello without_both = without_incarnation;
-  without_both.urls.clear();
-  for (size_t size = 0; size < payload.size(); ++size) {
-    const auto cut = DecodeHello(payload.substr(0, size));
-    const size_t missing = payload.size() - size;
-    if (missing == urls_bytes + incarnation_bytes + format_bytes + process_bytes) {
-      EXPECT_EQ(*cut, without_both);
-    } else if (missing == incarnation_bytes + format_bytes + process_bytes) {
-      EXPECT_EQ(*cut, without_incarnation);
-    } else if (missing == format_bytes + process_bytes) {
-      EXPECT_EQ(*cut, without_format);
-    } else if (missing == process_bytes) {
-      EXPECT_EQ(*cut, without_process);
-    } else if (missing == sizeof hello.origin) {
-      EXPECT_EQ(*cut, hello);
-    } else {
-      EXPECT_FALSE(cut.ok()) << size;
-    }
-  }
+  for (size_t size = 0; size < payload.size(); ++size) EXPECT_FALSE(DecodeHello(payload.substr(0, size)).ok()) << size;
 }
 
-// Versions before the command format send and expect exactly these bytes, and skip what follows them.
-TEST(HelloTest, TheCommandFormatFollowsTheBytesOfEarlierVersions) {
-  const auto payload_of = [](const std::string& frame) {
-    FrameReader reader(kHelloBytesMax);
-    Feed(reader, frame);
-    return std::string((*reader.Next())->payload);
-  };
-  const std::string earlier(
+TEST(HelloTest, TheHelloOfAnOldReleaseIsReadFarEnoughToRefuseIt) {
+  const std::string old(
       "REGENT PEER\n\1\0\1\0\1"
-      "\7\0\0\0\0\0\0\0\1\0\0\0\0\0\0\0\2\0\0\0\0\0\0\0"
-      "\0"
-      "\5\0\0\0\0\0\0\0",
-      12 + 5 + 24 + 1 + 8);
-  const Hello hello{.version_max = 1, .cluster_id = 7, .from = {1}, .to = {2}, .incarnation = 5, .command_format = 2};
-  EXPECT_EQ(payload_of(EncodeHello(hello)), earlier + "\2" + std::string(16, '\0'));
-  EXPECT_EQ(DecodeHello(earlier)->command_format, 1);
-  const std::string earlier_welcome("\1\0", 2);
-  EXPECT_EQ(payload_of(EncodeWelcome({.version = 1, .command_format = 2})), earlier_welcome + "\2");
-  EXPECT_EQ(DecodeWelcome(earlier_welcome)->command_format, 1);
-  EXPECT_EQ(DecodeWelcome(earlier_welcome + "\2")->command_format, 2);
+      "\7\0\0\0\0\0\0\0\1\0\0\0\0\0\0\0\2\0\0\0\0\0\0\0",
+      12 + 5 + 24);
+  const Hello hello = DecodeHello(old).value();
+  EXPECT_EQ(hello.cluster_id, 7u);
+  EXPECT_EQ(CommonVersion(hello), std::nullopt);
 }
 
 TEST(HelloTest, UrlsBeyondTheLimitsAreOmittedAndRejected) {

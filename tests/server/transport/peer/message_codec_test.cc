@@ -10,6 +10,7 @@
 #include <string>
 
 #include "server/transport/peer/note_codec.h"
+#include "storage/disk/formats.h"
 #include "tests/server/transport/peer/random_message.h"
 
 namespace regent::server {
@@ -69,14 +70,44 @@ TEST(MessageCodecTest, ChangedBytesNeverCrash) {
   }
 }
 
-void ExpectRoundTrip(const PeerNote& note) {
+std::string Encode(const PeerNote& note, uint8_t readable) {
   std::string bytes;
-  AppendNote(bytes, note);
-  const absl::StatusOr<PeerNote> back = DecodeNote(bytes);
-  ASSERT_TRUE(back.ok()) << back.status();
-  EXPECT_EQ(*back, note);
-  for (size_t size = 0; size < bytes.size(); ++size) EXPECT_FALSE(DecodeNote(bytes.substr(0, size)).ok()) << size;
-  EXPECT_FALSE(DecodeNote(bytes + 'x').ok());
+  AppendNote(bytes, note, readable);
+  return bytes;
+}
+
+void ExpectRoundTrip(const PeerNote& note) {
+  for (const uint8_t readable : {storage::kPreviousFormat, storage::kCommandFormatNewest}) {
+    const std::string bytes = Encode(note, readable);
+    const absl::StatusOr<PeerNote> back = DecodeNote(bytes);
+    ASSERT_TRUE(back.ok()) << back.status();
+    EXPECT_EQ(*back, note);
+    for (size_t size = 0; size < bytes.size(); ++size) EXPECT_FALSE(DecodeNote(bytes.substr(0, size)).ok()) << size;
+    EXPECT_FALSE(DecodeNote(bytes + 'x').ok());
+  }
+}
+
+TEST(NoteCodecTest, AMessageMayHaveUnknownFieldsAndKinds) {
+  const std::string bytes = Encode(StopRequest{.number = 5}, storage::kCommandFormatNewest);
+  EXPECT_EQ(bytes, "\x18\x40\x05");
+  const std::string field_100 = "\xa0\x06\x01";
+  EXPECT_EQ(DecodeNote(bytes + field_100).value(), PeerNote(StopRequest{.number = 5}));
+  EXPECT_EQ(DecodeNote("\x18" + field_100).status().code(), absl::StatusCode::kUnimplemented);
+}
+
+TEST(NoteCodecTest, ValuesOutOfTheirRangeAreRefusedInBothEncodings) {
+  const PeerNote notes[] = {WriteRefused{.sequence = 1, .why = absl::OkStatus()},
+                            LeaseQuestion{.kind = static_cast<LeaseQuestion::Kind>(2)},
+                            HashAnswer{.outcome = static_cast<HashAnswer::Outcome>(3)},
+                            MemberReport{.last_index = {kPositionMax + 1}},
+                            MemberReport{.step = std::chrono::microseconds(-1)},
+                            MemberReport{.details = {.capacity = {.cpu_pressure = 101}}},
+                            MemberReport{.details = {.copies = {{.bytes = 2, .total_bytes = 1}}}},
+                            MemberReport{.details = {.progress = {.ailment = static_cast<Ailment>(5)}}}};
+  for (const PeerNote& note : notes) {
+    for (const uint8_t readable : {storage::kPreviousFormat, storage::kCommandFormatNewest})
+      EXPECT_EQ(DecodeNote(Encode(note, readable)).status().code(), absl::StatusCode::kInvalidArgument) << note.index();
+  }
 }
 
 TEST(NoteCodecTest, NotesRoundTripAndAnythingElseIsRefused) {
@@ -86,7 +117,7 @@ TEST(NoteCodecTest, NotesRoundTripAndAnythingElseIsRefused) {
       WriteRefused{.sequence = 300, .why = absl::UnavailableError("no")},
       WriteRefused{.sequence = UINT64_MAX, .why = absl::UnauthenticatedError("")},
       LeaseQuestion{.number = 1, .kind = LeaseQuestion::Kind::kTimeToLive, .lease = {INT64_MIN}},
-      LeaseAnswer{.number = 9, .ttl = -1, .granted_ttl = INT64_MAX, .keys = {"k1", "k2"}},
+      LeaseAnswer{.number = 9, .ttl = -1, .granted_ttl = INT64_MAX},
       LeaseAnswer{.number = 9, .outcome = LeaseAnswer::Outcome::kStopped},
       SnapshotOffer{.number = 4,
                     .term = {3},
@@ -101,17 +132,18 @@ TEST(NoteCodecTest, NotesRoundTripAndAnythingElseIsRefused) {
       MemberReport{
           .leader = {1}, .last_term = {2}, .last_index = {300}, .applied = {299}, .step = std::chrono::milliseconds(7)},
       MemberReport{.last_index = {1}, .has_space = false, .stopping = true},
-      MemberReport{.details = ReportDetails{}},
-      MemberReport{.details = ReportDetails{.offer = ReportOffer(),
-                                            .progress = ReportProgress{Ailment::kCutOff,
-                                                                       std::chrono::seconds(2),
-                                                                       std::chrono::seconds(3),
-                                                                       4,
-                                                                       {{5}, {6}},
-                                                                       "padding"}}},
-      MemberReport{.details = ReportDetails{.offer = ReportOffer{{1 << 30, 300, 100, 2, 3}, true}}},
-      MemberReport{.details =
-                       ReportDetails{.offer = ReportOffer(), .copies = {{1, UINT64_MAX, 300, 400, 5, true}, {}}}},
+      MemberReport{.details = {.progress = {Ailment::kCutOff,
+                                            std::chrono::seconds(2),
+                                            std::chrono::seconds(3),
+                                            4,
+                                            {{5}, {6}},
+                                            "padding"}}},
+      MemberReport{.details = {.capacity = {1 << 30, 300, 100, 2, 3}, .may_be_spare = true}},
+      MemberReport{.details = {.copies = {{1, UINT64_MAX, 300, 400, 5, true}, {}}}},
+      MemberReport{.details = {.witness = ReportWitness{9, true, {{4}}, 5, false, true, false, "p"}}},
+      MemberReport{.details = {.witness = ReportWitness{.has_lost = true, .holds_up_clients = true}}},
+      BucketProbe{1, BucketProbe::Kind::kPut, "z", 2, "y"},
+      ProbeAnswer{1, true, "no"},
       MemberReport{.details = ReportDetails{.applied = {{2}, {300}},
                                             .receiver_applied = {7},
                                             .receiver_conflicts = true,
@@ -132,13 +164,11 @@ TEST(NoteCodecTest, NotesRoundTripAndAnythingElseIsRefused) {
       HashAnswer{.number = 300, .hash = UINT32_MAX, .compacted = 7, .revision = INT64_MAX},
       HashAnswer{.outcome = HashAnswer::Outcome::kFailed}};
   for (const PeerNote& note : notes) ExpectRoundTrip(note);
-  std::string refused;
-  AppendNote(refused, notes[2]);
-  EXPECT_EQ(refused, "\x02\xac\x02\x0e\x02no");
+  EXPECT_EQ(Encode(notes[2], storage::kPreviousFormat), "\x02\xac\x02\x0e\x02no");
 }
 
 TEST(NoteCodecTest, AReportHasAFingerprintAWitnessOrBoth) {
-  ReportDetails details{.offer = ReportOffer(), .progress = ReportProgress()};
+  ReportDetails details;
   details.fingerprint = {{300}, UINT32_MAX};
   ExpectRoundTrip(MemberReport{.details = details});
   details.receiver_differs = true;
@@ -156,9 +186,7 @@ TEST(NoteCodecTest, ChangedBytesNeverCrash) {
     for (char& byte : bytes) byte = static_cast<char>(random() % 2 == 0 ? random() : random() % 5);
     const absl::StatusOr<PeerNote> note = DecodeNote(bytes);
     if (!note.ok()) continue;
-    std::string again;
-    AppendNote(again, *note);
-    EXPECT_EQ(*DecodeNote(again), *note);
+    EXPECT_EQ(*DecodeNote(Encode(*note, bytes[0] == 24 ? storage::kCommandFormatNewest : 0)), *note);
   }
 }
 
@@ -185,9 +213,8 @@ TEST(MessageCodecTest, ImpossibleTermsAndIndicesAreRefused) {
       if (field == 2) offer.facts.index = {number};
       if (field == 3) offer.facts.term = {number};
       if (field == 4) offer.facts.configuration.index = {number};
-      std::string bytes;
-      AppendNote(bytes, offer);
-      EXPECT_EQ(DecodeNote(bytes).ok(), field == 0) << field;
+      for (const uint8_t readable : {storage::kPreviousFormat, storage::kCommandFormatNewest})
+        EXPECT_EQ(DecodeNote(Encode(offer, readable)).ok(), field == 0) << field;
     }
   }
 }

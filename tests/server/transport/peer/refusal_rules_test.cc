@@ -89,10 +89,9 @@ TEST(Gatekeeper, ACopyFailsOnlyAfterRefusalsWithoutAGap) {
   EXPECT_EQ(refuse(23), Reaction::kFail);
 }
 
-TEST(Origin, AProgramThatKnowsNoneSeesAnotherCluster) {
+TEST(Origin, IsPartOfTheHello) {
   const std::string payload = EncodeHello(HelloOfSecond(5)).substr(kFrameHeaderBytes + 1);
   EXPECT_EQ(*DecodeHello(payload), HelloOfSecond(5));
-  EXPECT_NE(DecodeHello(payload.substr(0, payload.size() - sizeof(uint64_t)))->cluster_id, 7u);
 }
 
 TEST(Origin, IsPartOfTheMemberList) {
