@@ -82,13 +82,13 @@ void CertificateWatch::Refresh() {
     gauges[{file.path}] = file.problem.empty() ? static_cast<double>(*file.expires) : 0;
   }
   metrics_.regent_certificate_expiry_timestamp_seconds.SetAll(gauges);
-  const std::vector<std::string> warnings = CertificateWarnings(found);
+  const std::vector<StatusWarning> warnings = CertificateWarnings(found);
   {
     const MutexLock lock(mutex_);
     status_ = std::move(found);
     if (!warnings.empty() && (!warned_at_.has_value() || loop_.Now() - *warned_at_ >= std::chrono::hours(24))) {
       warned_at_ = loop_.Now();
-      for (const std::string& warning : warnings) LOG(WARNING) << warning;
+      for (const StatusWarning& warning : warnings) LOG(WARNING) << warning.Line();
     }
   }
   loop_.PostAfter(std::chrono::seconds(10), [this] { Refresh(); });

@@ -15,7 +15,6 @@
 #include "server/admin/status_page.h"
 #include "server/admin/status_text.h"
 #include "server/admin/token_commands.h"
-#include "server/admin/warnings.h"
 #include "server/base/config/duration.h"
 #include "server/base/runtime/printable.h"
 
@@ -166,16 +165,17 @@ HttpResponse ControlEndpoints::Render(const HttpRequest& request, ClusterStatus 
   const bool is_strict = request.path == kStrictStatusPath;
   const StatusForm form = is_page ? StatusForm::kPage : json ? StatusForm::kJson : StatusForm::kText;
   const bool needs_sections = features_ != nullptr && (is_page || is_strict || request.Query("node").empty());
-  const auto sections = needs_sections ? features_->Describe(status, form) : std::vector<StatusSection>();
-  if (is_strict && !AllWarnings(status, sections).empty()) exit_code = std::max<int>(exit_code, kExitNot);
-  if (is_page) return WithExit(exit_code, "text/html; charset=utf-8", StatusPage(status, sections));
+  const StatusDocument document =
+      DescribeCluster(status, needs_sections ? features_->Describe(status, form) : std::vector<StatusSection>());
+  if (is_strict && !document.warnings.empty()) exit_code = std::max<int>(exit_code, kExitNot);
+  if (is_page) return WithExit(exit_code, "text/html; charset=utf-8", StatusPage(document));
   if (!json && !request.Query("format").empty() && request.Query("format") != "text") {
     return Refuse("the format must be text or json");
   }
   const std::string type = json ? "application/json" : "text/plain; charset=utf-8";
   if (request.Query("node").empty()) {
     const auto now = static_cast<int64_t>(unix_seconds_());
-    return WithExit(exit_code, type, json ? StatusJson(status, sections) : StatusText(status, now, sections));
+    return WithExit(exit_code, type, json ? StatusJson(document) : StatusText(document, now));
   }
   const absl::StatusOr<const MemberStatus*> member = MemberOf(request, status);
   if (!member.ok()) return Refuse(std::string(member.status().message()));

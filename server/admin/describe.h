@@ -2,13 +2,11 @@
 #pragma once
 
 #include <chrono>
-#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "server/admin/status_section.h"
 #include "server/healing/health/cluster_status.h"
 
 namespace regent::server {

@@ -8,37 +8,78 @@
 #include "server/base/runtime/printable.h"
 
 namespace regent::server {
+namespace {
+
+std::string WitnessJson(const ClusterStatus& status) {
+  std::string problems;
+  for (const auto& [id, problem] : status.witness->problems)
+    problems +=
+        (problems.empty() ? "" : ",") + JsonObject().Text("member", Hexadecimal(id)).Text("problem", problem).Take();
+  return JsonObject()
+      .Text("to", status.witness->to)
+      .Flag("in_use", IsWitnessInUse(status))
+      .Json("problems", "[" + problems + "]")
+      .Take();
+}
+
+std::vector<StatusWarning> WitnessWarnings(const ClusterStatus& status) {
+  std::vector<StatusWarning> warnings;
+  for (const auto& [id, problem] : status.witness->problems) {
+    warnings.push_back({.code = "witness_failing",
+                        .text = NameOf(status, id) + " has trouble with the witness: " + Printable(problem)});
+  }
+  return warnings;
+}
+
+StatusWarning MissingWitnessWarning(const ClusterStatus& status) {
+  return {.code = "missing_witness",
+          .text = "The cluster has had no witness since its restore",
+          .advice = "Run regent witness start --to=" + Printable(status.expected_witness) +
+                    " --credentials=FILE, or regent witness stop if the cluster needs none"};
+}
+
+}  // namespace
+
+StatusSection DescribeWitness(const ClusterStatus& status) {
+  if (!status.witness.has_value()) {
+    if (status.expected_witness.empty()) return {};
+    return {.warnings = {MissingWitnessWarning(status)},
+            .json_name = "missing_witness",
+            .json = JsonString(status.expected_witness)};
+  }
+  StatusSection section{.title = "Witness",
+                        .severity = Severity::kWarning,
+                        .state = "cannot help now: the failure of a voter stops writes",
+                        .facts = {{"Place", Printable(status.witness->to)}},
+                        .warnings = WitnessWarnings(status),
+                        .json_name = "witness",
+                        .json = WitnessJson(status)};
+  if (IsWitnessInUse(status)) {
+    section.severity = Severity::kGood;
+    section.state = "in use: either machine may fail";
+  } else if (Voters(status).size() > 2) {
+    section.severity = Severity::kNeutral;
+    section.state = "not used with more than two voters";
+  }
+  if (!section.warnings.empty()) section.severity = Severity::kBad;
+  section.brief = Printable(status.witness->to) + ", " + section.state;
+  return section;
+}
 
 StatusPart WitnessStatusPart(const ClusterStatus& status) {
   if (!status.witness.has_value())
     return {.text = "The cluster has no witness. Two machines need one: regent witness start\n",
             .json = "null",
             .is_good = false};
+  const StatusSection section = DescribeWitness(status);
   const bool is_good = IsWitnessInUse(status) || Voters(status).size() > 2;
-  return {.text = WitnessLine(status) + (is_good ? "" : "What to do: " + AdviceText(status) + "\n"),
-          .json = WitnessJson(status),
-          .warnings = WitnessWarnings(status),
+  return {.text = section.Text() + (is_good ? "" : "What to do: " + AdviceText(status) + "\n"),
+          .json = section.json,
+          .warnings = section.warnings,
           .is_good = is_good};
 }
 
-std::string WitnessLine(const ClusterStatus& status) {
-  return "Witness: " + Printable(status.witness->to) + ", " + WitnessStateText(status) + "\n";
-}
-
 bool IsWitnessInUse(const ClusterStatus& status) { return Voters(status).size() == 2 && IsHighlyAvailable(status); }
-
-std::string WitnessStateText(const ClusterStatus& status) {
-  if (IsWitnessInUse(status)) return "in use: either machine may fail";
-  return Voters(status).size() > 2 ? "not used with more than two voters"
-                                   : "cannot help now: the failure of a voter stops writes";
-}
-
-std::vector<std::string> WitnessWarnings(const ClusterStatus& status) {
-  std::vector<std::string> texts;
-  for (const auto& [id, problem] : status.witness->problems)
-    texts.push_back(NameOf(status, id) + " has trouble with the witness: " + Printable(problem));
-  return texts;
-}
 
 std::string WitnessAdvice(const ClusterStatus& status) {
   std::vector<std::string> troubled;
@@ -82,18 +123,6 @@ std::string WhyNotAlone(const ClusterStatus& status) {
   return problem == status.witness->problems.end()
              ? ""
              : "Only the witness can tell whether " + name + " has continued alone, and this node cannot use it.";
-}
-
-std::string WitnessJson(const ClusterStatus& status) {
-  std::string problems;
-  for (const auto& [id, problem] : status.witness->problems)
-    problems +=
-        (problems.empty() ? "" : ",") + JsonObject().Text("member", Hexadecimal(id)).Text("problem", problem).Take();
-  return JsonObject()
-      .Text("to", status.witness->to)
-      .Flag("in_use", IsWitnessInUse(status))
-      .Json("problems", "[" + problems + "]")
-      .Take();
 }
 
 }  // namespace regent::server

@@ -11,19 +11,15 @@
 
 namespace regent::server {
 
+// The section warns of each running member that has trouble with the bucket, or that a restore has lost the witness.
+StatusSection DescribeWitness(const ClusterStatus& status);
 // What `regent witness status` prints. It is good if the witness is in use, or if there are too many voters to need it.
 StatusPart WitnessStatusPart(const ClusterStatus& status);
 
 // All other functions REQUIRE: the cluster has a witness.
 
-// The witness's line in the status, with its line break.
-std::string WitnessLine(const ClusterStatus& status);
-// The state of the witness in a few words, such as "in use: either machine may fail".
-std::string WitnessStateText(const ClusterStatus& status);
 // Whether the cluster has exactly two voters and is highly available, which only the witness makes possible.
 bool IsWitnessInUse(const ClusterStatus& status);
-// One warning for each running member that has trouble with the bucket: "n2 has trouble with the witness: …".
-std::vector<std::string> WitnessWarnings(const ClusterStatus& status);
 // What the operator should do if both members run and are in sync, but the cluster is not highly available. Empty if
 // there is nothing to do, because the cluster will be highly available in a moment.
 std::string WitnessAdvice(const ClusterStatus& status);
@@ -36,7 +32,5 @@ bool CouldContinueWithBucket(const ClusterStatus& status);
 std::string ReturnAdvice(const ClusterStatus& status, const std::string& name);
 // Why this member, which has no quorum, does not continue alone: a sentence with its full stop, or empty.
 std::string WhyNotAlone(const ClusterStatus& status);
-// The witness as a JSON object with the fields "to" (the bucket), "in_use" and "problems".
-std::string WitnessJson(const ClusterStatus& status);
 
 }  // namespace regent::server

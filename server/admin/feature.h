@@ -14,7 +14,7 @@
 #include <vector>
 
 #include "server/admin/routes.h"
-#include "server/admin/status_section.h"
+#include "server/admin/status_document.h"
 #include "server/base/runtime/loop.h"
 #include "server/core/replica/applied_change.h"
 #include "server/healing/health/cluster_status.h"
@@ -38,7 +38,8 @@ class Feature {
   // ended or has lasted for a minute. Writes pause meanwhile, so the feature should keep the site's uplink free.
   virtual void OnTakeover(bool /*is_pending*/) {}
 
-  // Called on any thread except the raft loop, also by several threads at once.
+  // Called on any thread except the raft loop, also by several threads at once. The form only tells which costly parts
+  // of the section are not needed.
   virtual StatusSection Describe(const ClusterStatus& /*status*/, StatusForm /*form*/) { return {}; }
   // What `state` of `regent status --wait` still lacks; empty: it is reached. nullopt: the feature does not have this
   // state. Called on any thread, also on the raft loop.

@@ -22,7 +22,7 @@ namespace {
 // has to keep it for this many readings, about two seconds.
 constexpr int kReadingsToKeepVote = 10;
 
-// A node that has just started needs a moment to hear from the others, and a new cluster to agree on its command format.
+// A node that has just started needs a moment to hear from the others.
 constexpr std::chrono::seconds kStartPatience{3};
 // The leader removes a voter only when enough voters have been connected for five seconds.
 constexpr std::chrono::seconds kRemovalTimeout{8};
@@ -157,13 +157,12 @@ void OperatorCommands::FindLeaving(std::string node, Duration timeout, Done done
   Find(std::move(node), std::move(done), std::move(await));
 }
 
-// Retries until the deadline while the cluster's command format is too old, or the leader changes.
+// Retries until the deadline while the leader changes.
 void OperatorCommands::ChangeSetting(api::SettingRequest setting, MonotonicTime deadline,
                                      absl::AnyInvocable<void(absl::Status)> done) {
   control_.ChangeSetting(setting, [this, setting, deadline,
                                    done = std::move(done)](const absl::Status& status) mutable {
-    const bool passes = absl::IsFailedPrecondition(status) || status == api::ErrLeaderChanged();
-    if (!passes || loop_.Now() >= deadline) return done(status);
+    if (status != api::ErrLeaderChanged() || loop_.Now() >= deadline) return done(status);
     loop_.PostAfter(kRetryInterval, [this, setting = std::move(setting), deadline, done = std::move(done)]() mutable {
       ChangeSetting(std::move(setting), deadline, std::move(done));
     });
@@ -297,8 +296,7 @@ void OperatorCommands::RemoveListed(std::string node, Duration timeout, Confirme
           return loss.empty() ? "" : loss + "\nTo remove it anyway: regent remove " + argument + " --yes";
         };
         if (const std::string text = objection(status); !text.empty()) return answer(Failed(text));
-        // With healing off, a drain moves nothing. It would also fail if the node is dead since before the others were
-        // upgraded, because the node then holds the command format back.
+        // With healing off, a drain moves nothing.
         if (!status.healing) return RemoveNow(status, target, std::move(answer));
         const std::string setting = storage::MemberSetting(storage::kDrainedSettings, target.id);
         Change(setting, "on", std::move(answer),

@@ -5,8 +5,6 @@
 #include "api/contract/hexadecimal.h"
 #include "api/contract/request_text.h"
 #include "server/admin/describe.h"
-#include "server/admin/describe_witness.h"
-#include "server/admin/upgrade_text.h"
 #include "server/admin/warnings.h"
 #include "server/base/runtime/json_log.h"
 #include "server/base/runtime/json_object.h"
@@ -45,6 +43,15 @@ std::string ChangeJson(const api::VotersRequest& change) {
       .Text("at", TimeText(change.unix_seconds))
       .Texts("voters", Ids(change.ids))
       .Text("why", change.why)
+      .Take();
+}
+
+std::string DetailsJson(const StatusWarning& warning) {
+  return JsonObject()
+      .Text("code", warning.code)
+      .Text("severity", SeverityName(warning.severity))
+      .Text("text", warning.text)
+      .Text("advice", warning.advice)
       .Take();
 }
 
@@ -122,17 +129,6 @@ std::string ZonesJson(const std::vector<ZoneStatus>& zones) {
   return "{" + fields + "}";
 }
 
-std::string UpgradeJson(const UpgradeStatus& upgrade) {
-  JsonObject object;
-  object.Text("from_version", upgrade.from_version)
-      .Number("from_format", int{upgrade.from_format})
-      .Text("to_version", upgrade.to_version)
-      .Number("to_format", int{upgrade.to_format})
-      .Text("setting", UpgradeChoiceName(upgrade.choice));
-  if (upgrade.ends.has_value()) object.Number("ends", *upgrade.ends);
-  return object.Take();
-}
-
 }  // namespace
 
 std::string_view StateName(MemberState state) {
@@ -192,7 +188,8 @@ std::string MemberJson(const MemberStatus& member) {
       .Take();
 }
 
-std::string StatusJson(const ClusterStatus& status, std::span<const StatusSection> sections) {
+std::string StatusJson(const StatusDocument& document) {
+  const ClusterStatus& status = document.cluster;
   const std::string next = JsonObject()
                                .Texts("voters", Ids(status.next_voters))
                                .Text("why", status.next_why)
@@ -217,18 +214,15 @@ std::string StatusJson(const ClusterStatus& status, std::span<const StatusSectio
       .Json("spares", Array(status.spares, MemberJson))
       .Json("next_copy",
             JsonObject().Text("why", status.next_copy_why).Text("blocked_by", status.next_copy_blocked_by).Take());
-  for (const StatusSection& section : sections) {
+  for (const StatusSection& section : document.sections) {
     if (!section.json_name.empty()) object.Json(section.json_name, section.json);
   }
   std::vector<std::string> warnings;
-  for (StatusWarning& warning : AllWarnings(status, sections)) warnings.push_back(std::move(warning.text));
-  object.Texts("warnings", warnings);
+  for (const StatusWarning& warning : document.warnings) warnings.push_back(warning.Line());
+  object.Texts("warnings", warnings).Json("warning_details", Array(document.warnings, DetailsJson));
+  object.Text("health", SiteHealthName(document.health));
   object.Json("event_guard", EventGuardJson(status.event_guard));
   if (!status.name.empty()) object.Text("cluster_name", status.name);
-  if (status.upgrade.has_value()) object.Json("upgrade", UpgradeJson(*status.upgrade));
-  if (status.witness.has_value()) object.Json("witness", WitnessJson(status));
-  if (!status.witness.has_value() && !status.expected_witness.empty())
-    object.Text("missing_witness", status.expected_witness);
   if (status.standbys_max.has_value()) object.Number("standbys", *status.standbys_max);
   if (!status.other_histories.empty()) object.Json("other_histories", Array(status.other_histories, OtherHistoryJson));
   if (!status.certificates.empty()) object.Json("certificates", Array(status.certificates, CertificateJson));

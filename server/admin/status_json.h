@@ -1,15 +1,14 @@
 // The status as a JSON object. Its fields are stable: programs use them. docs/reference/json.md lists them.
 #pragma once
 
-#include <span>
 #include <string>
 
-#include "server/admin/status_section.h"
+#include "server/admin/status_document.h"
 #include "server/healing/health/cluster_status.h"
 
 namespace regent::server {
 
-std::string StatusJson(const ClusterStatus& status, std::span<const StatusSection> sections = {});
+std::string StatusJson(const StatusDocument& document);
 
 // One member, as in the list `members` of the status.
 std::string MemberJson(const MemberStatus& member);

@@ -1,14 +1,12 @@
 #include "server/admin/status_page.h"
 
 #include <algorithm>
+#include <format>
 #include <vector>
 
 #include "api/contract/hexadecimal.h"
 #include "server/admin/describe.h"
-#include "server/admin/describe_witness.h"
 #include "server/admin/status_html.h"
-#include "server/admin/upgrade_text.h"
-#include "server/admin/warnings.h"
 #include "server/base/runtime/json_log.h"
 #include "server/base/runtime/time_text.h"
 
@@ -17,56 +15,55 @@ namespace {
 
 using html::Capitalized;
 using html::Escape;
-using html::Level;
 using html::Mark;
 
 constexpr size_t kChangesShown = 10;
 
-Level LevelOf(const MemberStatus& member) {
+Severity SeverityOfMember(const MemberStatus& member) {
   switch (member.state) {
     case MemberState::kReady:
-      return member.slow || member.ailment != Ailment::kNone ? Level::kWarning : Level::kGood;
+      return member.slow || member.ailment != Ailment::kNone ? Severity::kWarning : Severity::kGood;
     case MemberState::kSettling:
     case MemberState::kCatchingUp:
     case MemberState::kStopping:
-      return member.role == MemberRole::kVoter && member.state != MemberState::kSettling ? Level::kWarning
-                                                                                         : Level::kNeutral;
+      return member.role == MemberRole::kVoter && member.state != MemberState::kSettling ? Severity::kWarning
+                                                                                         : Severity::kNeutral;
     case MemberState::kDiskFull:
-      return Level::kWarning;
+      return Severity::kWarning;
     case MemberState::kUnreachable:
     case MemberState::kNotStarted:
-      return member.role == MemberRole::kVoter ? Level::kBad : Level::kWarning;
+      return member.role == MemberRole::kVoter ? Severity::kBad : Severity::kWarning;
   }
-  return Level::kNeutral;
+  return Severity::kNeutral;
 }
 
-std::string Banner(const ClusterStatus& status) {
-  if (!status.quorum || status.was_removed) {
-    const std::string title = status.was_removed  ? "This node was removed from the cluster"
-                              : status.lacks_data ? "This new node reaches no quorum"
-                                                  : "No quorum: all writes fail";
-    return "<header class=bad><h1>" + title + "</h1><p>" + Escape(Capitalized(AdviceText(status))) + ".</p></header>";
-  }
+std::string Card(Severity severity, const std::string& title, const std::string& text) {
+  return std::format("<header class={}><h1>{}</h1><p>{}{}</p></header>", SeverityName(severity), Escape(title),
+                     Escape(text), text.ends_with('.') ? "" : ".");
+}
+
+std::string Banner(const StatusDocument& document) {
+  const ClusterStatus& status = document.cluster;
+  const Severity severity = SeverityOf(document.health);
+  const std::string advice = Capitalized(AdviceText(status));
+  if (status.was_removed) return Card(severity, "This node was removed from the cluster", advice);
+  if (!status.quorum)
+    return Card(severity, status.lacks_data ? "This new node reaches no quorum" : "No quorum: all writes fail", advice);
   if (IsHighlyAvailable(status)) {
-    return "<header class=good><h1>Highly available</h1><p>The cluster can lose " + Escape(ToleranceText(status)) +
-           ".</p></header>";
+    return Card(severity, "Highly available",
+                "The cluster can lose " + ToleranceText(status) +
+                    (document.troubled_nodes.empty() ? "" : ". Check " + ListText(document.troubled_nodes, "")));
   }
   const std::string risk = status.alarms.empty() && FindStoppingDisk(status) == nullptr
                                ? "The cluster works, but one more failure can stop it. "
                                : "The cluster refuses writes. ";
-  return "<header class=warning><h1>Not highly available</h1><p>" + risk + Escape(Capitalized(AdviceText(status))) +
-         ".</p></header>";
+  return Card(severity, "Not highly available", risk + advice);
 }
 
-std::string Alarms(const ClusterStatus& status, std::span<const StatusSection> sections) {
+std::string Alarms(const StatusDocument& document) {
   std::string html;
-  for (const std::string& alarm : AlarmTexts(status)) {
-    html += "<header class=bad><h1>Alarm</h1><p>" + Escape(alarm) + ".</p></header>";
-  }
-  for (const StatusWarning& warning : AllWarnings(status, sections)) {
-    html += "<header class=warning><h1>" + Escape(warning.title) + "</h1><p>" + Escape(warning.text) +
-            (warning.text.ends_with('.') ? "" : ".") + "</p></header>";
-  }
+  for (const std::string& alarm : AlarmTexts(document.cluster)) html += Card(Severity::kBad, "Alarm", alarm);
+  for (const StatusWarning& warning : document.warnings) html += Card(warning.severity, warning.title, warning.Line());
   return html;
 }
 
@@ -78,7 +75,7 @@ std::string Cell(std::string_view column, const std::string& html) {
 std::string Row(const ClusterStatus& status, const MemberStatus& member) {
   std::string place = AddressOf(member);
   if (!member.zone.empty()) place += (place.empty() ? "zone " : ", zone ") + member.zone;
-  std::string state = Mark(LevelOf(member), Capitalized(StateText(member)));
+  std::string state = Mark(SeverityOfMember(member), Capitalized(StateText(member)));
   if (!member.version.empty()) place += (place.empty() ? "version " : ", version ") + member.version;
   std::string data;
   if (member.free_bytes > 0)  // a new store has no files until its first flush
@@ -127,10 +124,10 @@ std::string Spares(const ClusterStatus& status) {
       continue;
     }
     const std::string why = !Responds(spare) ? StateText(spare) : spare.problem.empty() ? spare.why_not : spare.problem;
-    troubled += "<li>" + Mark(Level::kWarning, name + ": " + why) + "</li>";
+    troubled += "<li>" + Mark(Severity::kWarning, name + ": " + why) + "</li>";
   }
   return "<section><h2>Spares</h2><p>They forward all calls, and get the data when a copy is lost.</p><ul><li>" +
-         Mark(names.empty() ? Level::kNeutral : Level::kGood, SparesText(status)) + "<small>" +
+         Mark(names.empty() ? Severity::kNeutral : Severity::kGood, SparesText(status)) + "<small>" +
          Escape(ListText(names, "")) + "</small></li>" + troubled + "</ul></section>";
 }
 
@@ -139,9 +136,10 @@ std::string Failures(const ClusterStatus& status) {
   if (!status.quorum) return "";
   std::string items;
   const auto add = [&items](bool survives, const std::string& what) {
-    items += "<li>" +
-             Mark(survives ? Level::kGood : Level::kBad, what + (survives ? ": keeps working" : ": writes stop")) +
-             "</li>";
+    items +=
+        "<li>" +
+        Mark(survives ? Severity::kGood : Severity::kBad, what + (survives ? ": keeps working" : ": writes stop")) +
+        "</li>";
   };
   const size_t tolerated = status.failure_tolerance;
   const std::string voters = std::to_string(Voters(status).size());
@@ -181,22 +179,17 @@ std::string Backup(const ClusterStatus& status) {
   const std::string none = unknown.empty() ? "none" : "unknown, because " + unknown;
   const std::string newest = backups.empty() ? none : TimeText(backups.back().unix_seconds);
   return "<section><h2>Backups of " + Escape(NameOf(status, status.member_id)) + "</h2><ul><li>" +
-         Mark(failure.empty() && unknown.empty() ? Level::kGood : Level::kBad, "Newest: " + newest) + "</li>" +
+         Mark(failure.empty() && unknown.empty() ? Severity::kGood : Severity::kBad, "Newest: " + newest) + "</li>" +
          (failure.empty() ? "" : "<li>" + Escape("The last attempt failed: " + failure) + "</li>") + "</ul></section>";
 }
 
-std::string WitnessSection(const ClusterStatus& status) {
-  if (!status.witness.has_value()) return "";
-  Level level = Voters(status).size() > 2 ? Level::kNeutral : Level::kWarning;
-  if (IsWitnessInUse(status)) level = Level::kGood;
-  if (!status.witness->problems.empty()) level = Level::kBad;
-  return html::SectionOfFacts("Witness", level, WitnessStateText(status), {{"Place", status.witness->to}});
-}
-
-std::string UpgradeSection(const ClusterStatus& status) {
-  if (!status.upgrade.has_value()) return "";
-  return html::SectionOfFacts("Upgrade", Level::kNeutral, RollbackText(status),
-                              {{"Versions", UpgradeVersionsText(*status.upgrade)}});
+std::string SectionHtml(const StatusSection& section) {
+  if (section.title.empty()) return section.html;
+  std::string html = "<section><h2>" + Escape(section.title) + "</h2><ul><li>" +
+                     Mark(section.severity, Capitalized(section.state)) + "</li></ul><dl>";
+  for (const auto& [label, value] : section.facts)
+    html += "<dt>" + Escape(label) + "</dt><dd>" + Escape(value) + "</dd>";
+  return html + "</dl></section>" + section.html;
 }
 
 std::string_view TitleOf(const ClusterStatus& status) {
@@ -206,11 +199,12 @@ std::string_view TitleOf(const ClusterStatus& status) {
 
 }  // namespace
 
-std::string StatusPage(const ClusterStatus& status, std::span<const StatusSection> sections) {
+std::string StatusPage(const StatusDocument& document) {
+  const ClusterStatus& status = document.cluster;
   std::string wide, narrow;
-  for (const StatusSection& section : sections) {
+  for (const StatusSection& section : document.sections) {
     wide += section.wide_html;
-    narrow += section.html;
+    narrow += SectionHtml(section);
   }
   const std::string name = Escape(status.name);
   return "<!doctype html>\n<html lang=en><head><meta charset=utf-8><title>" + (name.empty() ? "" : name + ": ") +
@@ -219,13 +213,13 @@ std::string StatusPage(const ClusterStatus& status, std::span<const StatusSectio
          "<meta name=color-scheme content=\"light dark\"><link rel=icon href=\"data:,\">"
          "<noscript><meta http-equiv=refresh content=5></noscript><style>" +
          std::string(StatusPageStyle()) + "</style></head><body><p id=silent role=status hidden></p><main>" +
-         (name.empty() ? "" : "<h2>" + name + "</h2>") + Banner(status) + Alarms(status, sections) +
+         (name.empty() ? "" : "<h2>" + name + "</h2>") + Banner(document) + Alarms(document) +
          "<div class=columns><div>" +
          Members(status, MemberRole::kVoter, "Voters", "A majority of them must confirm each write.") +
          Members(status, MemberRole::kStandby, "Standbys", "They hold all data and can replace a lost voter.") +
-         Spares(status) + "</div><div>" + Failures(status) + UpgradeSection(status) + WitnessSection(status) +
-         Backup(status) + narrow + Changes(status) + "</div><div>" + wide + "</div></div><footer>Cluster " +
-         Hexadecimal(status.cluster_id) + ", as seen by " + Escape(NameOf(status, status.member_id)) +
+         Spares(status) + "</div><div>" + Failures(status) + Backup(status) + narrow + Changes(status) + "</div><div>" +
+         wide + "</div></div><footer>Cluster " + Hexadecimal(status.cluster_id) + ", as seen by " +
+         Escape(NameOf(status, status.member_id)) +
          ". <a href=\"/status?format=json\">JSON</a> <a href=\"/metrics\">Metrics</a></footer></main><script>" +
          std::string(StatusPageScript()) + "</script></body></html>\n";
 }

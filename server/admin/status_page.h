@@ -2,16 +2,15 @@
 // date without reloading: it fetches itself every few seconds and shows the new contents.
 #pragma once
 
-#include <span>
 #include <string>
 #include <string_view>
 
-#include "server/admin/status_section.h"
+#include "server/admin/status_document.h"
 #include "server/healing/health/cluster_status.h"
 
 namespace regent::server {
 
-std::string StatusPage(const ClusterStatus& status, std::span<const StatusSection> sections = {});
+std::string StatusPage(const StatusDocument& document);
 
 // The page's style sheet and script (status_page_assets.cc).
 std::string_view StatusPageStyle();

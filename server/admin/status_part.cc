@@ -13,7 +13,7 @@ HttpResponse AnswerWith(const HttpRequest& request, const ClusterStatus& status,
   const int exit_code = part.is_good && part.warnings.empty() && status.quorum ? kExitDone : kExitNot;
   if (request.Query("format") == "json") return WithExit(exit_code, "application/json", part.json + "\n");
   std::string text = part.text;
-  for (const std::string& warning : part.warnings) absl::StrAppend(&text, "Warning: ", warning, "\n");
+  for (const StatusWarning& warning : part.warnings) absl::StrAppend(&text, "Warning: ", warning.Line(), "\n");
   if (!status.quorum) text += "This node has no quorum, so the answer may be outdated. See regent status.\n";
   return WithExit(exit_code, "text/plain; charset=utf-8", std::move(text));
 }

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "server/admin/status_document.h"
 #include "server/base/runtime/loop.h"
 #include "server/healing/health/cluster_status.h"
 #include "server/transport/http/http_message.h"
@@ -13,10 +14,10 @@
 namespace regent::server {
 
 struct StatusPart {
-  std::string text;                        // whole printable lines
-  std::string json;                        // one encoded value
-  std::vector<std::string> warnings = {};  // printable; they follow the text
-  bool is_good = true;                     // apart from the warnings
+  std::string text;                          // whole printable lines
+  std::string json;                          // one encoded value
+  std::vector<StatusWarning> warnings = {};  // they follow the text
+  bool is_good = true;                       // apart from the warnings
 };
 
 // Answers with the text, or with the JSON if the request has ?format=json. The exit code is 0 only if the part is good,

@@ -1,17 +1,14 @@
 #include "server/admin/status_text.h"
 
 #include <algorithm>
-#include <array>
 #include <chrono>
-#include <tuple>
 #include <utility>
 #include <vector>
 
 #include "api/contract/hexadecimal.h"
 #include "server/admin/describe.h"
 #include "server/admin/describe_witness.h"
-#include "server/admin/upgrade_text.h"
-#include "server/admin/warnings.h"
+#include "server/admin/text_table.h"
 #include "server/base/runtime/json_log.h"
 #include "server/base/runtime/printable.h"
 
@@ -21,35 +18,17 @@ namespace {
 constexpr int64_t kChangeShownSeconds = 24 * 60 * 60;
 constexpr size_t kSparesShown = 10;
 
-size_t Columns(std::string_view text) {
-  size_t columns = 0;
-  for (; !text.empty(); text.remove_prefix(FirstCharacter(text).size)) ++columns;
-  return columns;
-}
-
-using Cells = std::array<std::string, 6>;
-
-// Leaves out the columns that are empty in all rows.
-std::string Table(std::vector<Cells> rows) {
-  const Cells headings = {"NAME", "ADDRESS", "VERSION", "ZONE", "ROLE", "NOTES"};
-  std::array<size_t, std::tuple_size_v<Cells>> widths{};
-  for (const Cells& row : rows) {
-    for (size_t i = 0; i < row.size(); ++i) {
-      if (!row[i].empty()) widths[i] = std::max({widths[i], Columns(row[i]), headings[i].size()});
-    }
+// Leaves out the columns that are empty in all rows. The notes stand a little apart.
+std::string MemberTable(const std::vector<TableRow>& rows) {
+  const TableRow headings = {"NAME", "ADDRESS", "VERSION", "ZONE", "ROLE", "NOTES"};
+  std::vector<TableRow> table(rows.size() + 1, TableRow(1));  // the empty column indents the table
+  for (size_t column = 0; column < headings.size(); ++column) {
+    if (std::ranges::all_of(rows, [column](const TableRow& row) { return row[column].empty(); })) continue;
+    const std::string gap = column + 1 == headings.size() ? " " : "";
+    table[0].push_back(gap + headings[column]);
+    for (size_t i = 0; i < rows.size(); ++i) table[i + 1].push_back(gap + rows[i][column]);
   }
-  rows.insert(rows.begin(), headings);
-  std::string table;
-  for (const Cells& row : rows) {
-    std::string line;
-    for (size_t i = 0; i < row.size(); ++i) {
-      if (widths[i] > 0)
-        line += (i + 1 == row.size() ? "   " : "  ") + row[i] + std::string(widths[i] - Columns(row[i]), ' ');
-    }
-    line.erase(line.find_last_not_of(' ') + 1);
-    table += line + "\n";
-  }
-  return table;
+  return AlignedTable(table);
 }
 
 // "replaced n2 at 12:01:54 UTC", for a member that got its vote in the last change.
@@ -110,12 +89,13 @@ std::string YesOrNo(bool value) { return value ? "yes" : "no"; }
 
 }  // namespace
 
-std::string StatusText(const ClusterStatus& status, int64_t now, std::span<const StatusSection> sections) {
+std::string StatusText(const StatusDocument& document, int64_t now) {
+  const ClusterStatus& status = document.cluster;
   if (status.was_removed) {  // all else that it knows is outdated
     return "Highly available: unknown. This node was removed from the cluster.\nWhat to do: " + AdviceText(status) +
            "\n";
   }
-  std::vector<Cells> rows;
+  std::vector<TableRow> rows;
   std::vector<const MemberStatus*> shown = ByImportance(status);
   size_t hidden = 0;  // spares that need attention
   for (const MemberStatus& spare : status.spares) {
@@ -133,7 +113,7 @@ std::string StatusText(const ClusterStatus& status, int64_t now, std::span<const
   }
   std::string text = Headline(status) + "\n";
   for (const std::string& alarm : AlarmTexts(status)) text += "Alarm " + Printable(alarm) + "\n";
-  text += Table(std::move(rows));
+  text += MemberTable(rows);
   if (hidden > 0) text += "  and " + std::to_string(hidden) + " more spares that need attention\n";
   if (status.spares.size() > kSparesShown)
     text += "Spares: " + Printable(SparesText(status)) + ". regent status --json lists all\n";
@@ -141,15 +121,12 @@ std::string StatusText(const ClusterStatus& status, int64_t now, std::span<const
   for (const FormerMember& member : status.retired)
     retired.push_back(Printable(member.name) + " (" + Hexadecimal(member.id) + ")");
   if (!retired.empty()) text += "Retired, and may return: " + ListText(retired, "") + "\n";
-  for (const StatusWarning& warning : AllWarnings(status, sections)) text += "Warning: " + warning.text + "\n";
+  for (const StatusWarning& warning : document.warnings) text += "Warning: " + warning.Line() + "\n";
   if (!status.healing && !status.lacks_data)
     text += "Healing: off (regent set healing=on lets the cluster replace lost voters)\n";
   if (!status.name.empty()) text += "Cluster name: " + status.name + "\n";
-  if (status.upgrade.has_value())
-    text += "Upgrade: " + UpgradeVersionsText(*status.upgrade) + ". " + RollbackText(status) + "\n";
   text += "Next change: " + NextChangeText(status) + "\n";
-  if (status.witness.has_value()) text += WitnessLine(status);
-  for (const StatusSection& section : sections) text += section.text;
+  for (const StatusSection& section : document.sections) text += section.Text();
   return status.backup.has_value() ? text + "Last backup: " + Printable(LastBackup(*status.backup, now)) + "\n" : text;
 }
 

@@ -13,16 +13,15 @@
 // The last line is about the member that answers. It is absent if that member makes no backups.
 #pragma once
 
-#include <span>
 #include <string>
 
-#include "server/admin/status_section.h"
+#include "server/admin/status_document.h"
 #include "server/healing/health/cluster_status.h"
 
 namespace regent::server {
 
 // `now` in Unix seconds. Changes of the last day are shown beside the members.
-std::string StatusText(const ClusterStatus& status, int64_t now, std::span<const StatusSection> sections = {});
+std::string StatusText(const StatusDocument& document, int64_t now);
 
 // More about one member, including why it does not vote.
 std::string MemberText(const ClusterStatus& status, const MemberStatus& member);

@@ -11,18 +11,16 @@
 #include "server/admin/control_endpoints.h"
 #include "server/admin/describe.h"
 #include "server/admin/describe_witness.h"
-#include "server/admin/upgrade_text.h"
 #include "server/base/bucket/place.h"
 #include "server/base/bucket/place_bytes.h"
 #include "server/base/config/duration.h"
 #include "server/base/runtime/printable.h"
 #include "storage/cluster/cluster_settings.h"
-#include "storage/disk/formats.h"
 
 namespace regent::server {
 namespace {
 
-// A new cluster needs a moment to raise its command format and to turn healing on, and a new member to start.
+// A new cluster needs a moment to turn healing on, and a new member to start.
 constexpr std::chrono::seconds kWitnessStartTimeout{10};
 
 CommandAnswer NotStarted(const std::string& why) { return {kExitNot, Printable(why) + "\nNothing was changed."}; }
@@ -32,9 +30,7 @@ std::string FindWitnessObstacle(const ClusterStatus& status) {
   if (!status.quorum) return "the cluster has no quorum: " + AdviceText(status);
   if (!status.healing) return "a witness needs healing: run regent set healing=on first";
   if (status.voters_max == 1) return "the cluster may have only one voter: run regent set voters=3 first";
-  const std::vector<std::string> names = OutdatedNodes(status, storage::kWitnessFormat);
-  if (status.witness.has_value() || names.empty()) return "";
-  return "no node may run an older version: upgrade, start or remove " + ListText(names, "and");
+  return "";
 }
 
 bool IsSamePlace(const BucketPlace& one, const BucketPlace& other) {
@@ -53,8 +49,7 @@ CommandAnswer DescribeStarted(const ClusterStatus& status, std::string text) {
   text +=
       "\nWhile the bucket is unreachable, the failure of either of two machines stops writes. Keep it on neither of "
       "them.\n";
-  for (const std::string& warning : status.witness.has_value() ? WitnessWarnings(status) : std::vector<std::string>())
-    text += "Warning: " + warning + "\n";
+  for (const StatusWarning& warning : DescribeWitness(status).warnings) text += "Warning: " + warning.Line() + "\n";
   if (Voters(status).size() > 2)
     return {kExitDone, text + "The cluster needs no witness while it has more than two voters."};
   if (IsHighlyAvailable(status)) return {kExitDone, text + "The cluster is highly available: either machine may fail."};

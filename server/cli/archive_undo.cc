@@ -10,6 +10,7 @@
 #include "api/contract/status_macros.h"
 #include "server/admin/operator_commands.h"
 #include "server/base/runtime/clock.h"
+#include "server/base/runtime/percent_encoding.h"
 #include "server/base/runtime/printable.h"
 #include "server/base/runtime/terminal_line.h"
 #include "server/cli/command_line.h"
@@ -176,14 +177,12 @@ absl::StatusOr<UndoReport> UndoClient::Follow() {
   };
   REGENT_ASSIGN_OR_RETURN(const ControlResponse last, PollControlSocket(socket_, request, is_final, {.pause = pause}));
   if (std::optional<UndoReport> report = DecodeUndoReport(last.body)) return *std::move(report);
-  if (last.status == kHttpNotFound)
-    return absl::UnimplementedError("the server runs an older version, which cannot check an undo: upgrade all nodes");
   return absl::UnavailableError(last.body.substr(0, last.body.find('\n')));
 }
 
 ControlRequest UndoClient::RequestOf(const char* method, const UndoFields& fields) const {
   ControlRequest request{.method = method, .target = std::string(kUndoPath) + "?job=" + job_};
-  for (const auto& [name, value] : fields) request.target += "&" + name + "=" + EscapeQueryValue(value);
+  for (const auto& [name, value] : fields) request.target += "&" + name + "=" + PercentEncode(value);
   return request;
 }
 

@@ -11,6 +11,7 @@
 #include "server/base/bucket/place_bytes.h"
 #include "server/base/bucket/site_files.h"
 #include "server/base/config/duration.h"
+#include "server/base/runtime/percent_encoding.h"
 #include "server/cli/archive_start.h"
 #include "server/cli/command_line.h"
 #include "server/features/fleet/fleet_reporter.h"
@@ -321,7 +322,7 @@ ParsedControl ParseControl(std::string_view name, const std::vector<std::string>
   if (name == "status" || name == "get" || request.target == "/token/list") request.method = "GET";
   const auto add = [&request](std::string_view parameter, std::string_view value) {
     request.target += request.target.find('?') == std::string::npos ? '?' : '&';
-    request.target.append(parameter).append("=").append(EscapeQueryValue(value));
+    request.target.append(parameter).append("=").append(PercentEncode(value));
   };
   // The first backup of a large store takes long.
   request.timeout = name == "backup" ? std::chrono::hours(24) : std::chrono::seconds(60);
@@ -378,22 +379,6 @@ std::string SetRequestFlag(const std::string& flag, const std::string& value, Co
     request.timeout = *timeout;
   }
   return "";
-}
-
-std::string EscapeQueryValue(std::string_view text) {
-  constexpr std::string_view kDigits = "0123456789ABCDEF";
-  std::string encoded;
-  for (const char c : text) {
-    const auto byte = static_cast<unsigned char>(c);
-    const bool is_plain =
-        (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '-' || c == '.';
-    if (is_plain) {
-      encoded += c;
-    } else {
-      encoded.append("%").append(1, kDigits[byte / 16]).append(1, kDigits[byte % 16]);
-    }
-  }
-  return encoded;
 }
 
 }  // namespace regent::server

@@ -46,6 +46,4 @@ std::vector<FlagText> WithSocketFlags(std::vector<FlagText> texts);
 // Stores --data-dir, --control-socket, --json or --timeout in `request`, and ignores other flags. Returns the error, if any.
 std::string SetRequestFlag(const std::string& flag, const std::string& value, ControlRequest& request);
 
-std::string EscapeQueryValue(std::string_view text);
-
 }  // namespace regent::server

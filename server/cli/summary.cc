@@ -2,18 +2,11 @@
 
 #include <algorithm>
 
+#include "server/admin/text_table.h"
 #include "server/base/runtime/json_object.h"
 #include "server/base/runtime/printable.h"
 
 namespace regent::server {
-namespace {
-
-std::string Padded(std::string text, size_t width) {
-  text.resize(std::max(text.size(), width), ' ');
-  return text;
-}
-
-}  // namespace
 
 void Summary::Add(std::string_view name, std::string_view json, std::string_view text) {
   facts_.push_back({.name = std::string(name), .json = std::string(json), .text = Printable(text)});
@@ -44,26 +37,19 @@ std::string Summary::Shown(std::string_view name) {
 }
 
 std::string Summary::Table() const {
-  size_t width = 0;
-  for (const Fact& fact : facts_) width = std::max(width, fact.name.size());
-  std::string table;
-  for (const Fact& fact : facts_) table += Padded(Shown(fact.name), width) + "  " + fact.text + "\n";
-  return table + tables_;
+  std::vector<TableRow> rows;
+  for (const Fact& fact : facts_) rows.push_back({Shown(fact.name), fact.text});
+  return AlignedTable(rows) + tables_;
 }
 
 std::string Summary::Columns(const std::vector<Summary>& rows) {
-  std::vector<std::string> lines(rows.size() + 1);
-  for (size_t column = 0; column < rows.front().facts_.size(); ++column) {
-    std::vector<std::string> cells = {Shown(rows.front().facts_[column].name)};
-    for (const Summary& row : rows) cells.push_back(row.facts_[column].text);
-    size_t width = 0;
-    for (const std::string& cell : cells) width = std::max(width, cell.size());
-    const bool last = column + 1 == rows.front().facts_.size();
-    for (size_t i = 0; i < cells.size(); ++i) lines[i] += last ? cells[i] : Padded(cells[i], width + 2);
+  std::vector<TableRow> table(1);
+  for (const Fact& fact : rows.front().facts_) table[0].push_back(Shown(fact.name));
+  for (const Summary& row : rows) {
+    table.emplace_back();
+    for (const Fact& fact : row.facts_) table.back().push_back(fact.text);
   }
-  std::string table;
-  for (const std::string& line : lines) table += line + "\n";
-  return table;
+  return AlignedTable(table);
 }
 
 std::string Summary::Json() const {

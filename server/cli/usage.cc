@@ -8,6 +8,7 @@
 #include "api/contract/status_macros.h"
 #include "server/admin/operator_commands.h"
 #include "server/base/runtime/clock.h"
+#include "server/base/runtime/percent_encoding.h"
 #include "server/base/runtime/printable.h"
 #include "server/base/runtime/terminal_line.h"
 #include "server/cli/control.h"
@@ -55,7 +56,7 @@ absl::StatusOr<std::string> UsageParameters(const SplitArguments& split, Control
     if (const std::string error = SetRequestFlag(name, value, server); !error.empty())
       return absl::InvalidArgumentError(error);
     if (name == "data-dir" || name == "control-socket") continue;
-    parameters += name == "json" ? "&format=json" : "&" + name + "=" + EscapeQueryValue(value);
+    parameters += name == "json" ? "&format=json" : "&" + name + "=" + PercentEncode(value);
   }
   return parameters;
 }

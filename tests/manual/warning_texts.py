@@ -9,7 +9,7 @@ from collections.abc import Iterator
 from references import LITERALS, joined
 from regent_test import ROOT, Failed
 
-# Functions with "Warning" in their names word warnings (server/admin/status_section.h). So do these:
+# Functions with "Warning" in their names word warnings (server/admin/status_document.h). So do these:
 OTHER_FUNCTIONS = {"AlarmTexts", "ExplainAlarm", "Headline", "WhyBackupsEnded"}
 NOT_IN_THE_STATUS = {"RecoveryWarning", "RecoveryWarnings", "ArchiveRecoveryWarning"}  # regent recover prints them
 MOVE_FINDINGS = "server/features/move/source_evaluation.cc"  # a call of Add with a weight that warns

@@ -78,7 +78,8 @@ void ReadService(const ObjectPart& spec, KubernetesObject& object) {
     if (!address.text().empty() && address.text() != "None") object.holds.push_back("the cluster IP " + address.text());
   }
   for (const ObjectPart& port : ports) {
-    if (port.number() != 0) object.holds.push_back("the node port " + std::to_string(port.number()));
+    if (port.number() != 0)
+      object.last_node_port = object.holds.emplace_back("the node port " + std::to_string(port.number()));
   }
 }
 

@@ -35,6 +35,7 @@ struct KubernetesObject {
   std::vector<ObjectReference> owners;
   // What the object occupies, and no other object of its resource may share, such as "the node port 30080".
   std::vector<std::string> holds;
+  std::string last_node_port;  // the last one of `holds` that is a node port; empty: none
 
   std::map<std::string, std::string> entries;  // the data of a Secret or a ConfigMap
   std::vector<std::string> versions;           // the versions of a CustomResourceDefinition

@@ -8,20 +8,17 @@
 #include "server/admin/await_status.h"
 #include "server/admin/control_endpoints.h"
 #include "server/admin/describe.h"
-#include "server/admin/upgrade_text.h"
 #include "server/base/bucket/retrying_bucket.h"
 #include "server/base/config/duration.h"
 #include "server/base/runtime/printable.h"
 #include "server/features/archive/describe_archive.h"
-#include "storage/disk/formats.h"
 
 namespace regent::server {
 namespace {
 
 constexpr Duration kFirstTestTimeout = std::chrono::seconds(10);  // an operator waits for the test of the bucket
-// A new cluster needs a moment to find its quorum and to raise its command format.
+// A new cluster needs a moment to find its quorum.
 constexpr std::chrono::seconds kNewClusterTimeout{5};
-constexpr std::chrono::milliseconds kBeginRetry{200};
 constexpr char kNoArchive[] = "The cluster has no archive.";
 
 std::string CauseOf(const absl::Status& status) { return Printable(std::string(status.message())); }
@@ -32,15 +29,12 @@ HttpResponse RefuseStart(const absl::Status& why) {
   return response;
 }
 
-absl::Status CheckClusterForArchive(const ClusterStatus& status, const ArchiveControl& archive) {
+absl::Status CheckClusterForArchive(const ClusterStatus& status) {
   if (!status.quorum) return absl::UnavailableError("the cluster has no quorum: " + AdviceText(status));
   const MemberStatus* const own = FindId(status, status.member_id);
   if (own != nullptr && own->state == MemberState::kCatchingUp)  // it may not know of a running archive
     return absl::UnavailableError(NameOf(status, own->id) + " is catching up: wait, or use another node");
-  const std::vector<std::string> names = OutdatedNodes(status, storage::kArchiveFormat);
-  if (archive.status() != nullptr || names.empty()) return absl::OkStatus();
-  return absl::FailedPreconditionError("no node may run an older version: upgrade, start or remove " +
-                                       ListText(names, "and"));
+  return absl::OkStatus();
 }
 
 // A new timeline replaces the earlier ones in a restore. And an operator who is about to begin a second archive in one place
@@ -121,8 +115,6 @@ void ArchiveEndpoints::RecordStop(const ClusterStatus& status, StopTerms terms, 
 }
 
 void ArchiveEndpoints::Start(const HttpRequest& request, HttpDone done) {
-  if (request.body.empty() && request.Header(kAskedNode).has_value())  // an older spare drops the body
-    return done(RefuseStart(absl::FailedPreconditionError("this spare runs an older version: upgrade it")));
   const absl::StatusOr<SiteFile> site = ParseSiteFile(request.body);
   if (!site.ok()) return done(RefuseStart(site.status()));
   const bool only_tests = request.path == "/archive/test";
@@ -134,14 +126,14 @@ void ArchiveEndpoints::Start(const HttpRequest& request, HttpDone done) {
               (only_tests ? "The server can use " : "The cluster archives to ") + Printable(site.place.to) + ".";
           for (const std::string& warning : checked->warnings) text += "\nWarning: " + Printable(warning);
           if (only_tests) return done(Answer({kExitDone, text}));
-          Begin(site, text, loop_.Now() + kNewClusterTimeout, std::move(done));
+          Begin(site, text, std::move(done));
         });
 }
 
 void ArchiveEndpoints::Check(const SiteFile& site, OtherArchives others, BucketTester::Done done) {
-  const auto is_ready = [this](const ClusterStatus& status) { return CheckClusterForArchive(status, archive_).ok(); };
+  const auto is_ready = [](const ClusterStatus& status) { return CheckClusterForArchive(status).ok(); };
   auto test = [this, site, others, done = std::move(done)](const ClusterStatus& status, bool) mutable {
-    absl::Status checked = CheckClusterForArchive(status, archive_);
+    absl::Status checked = CheckClusterForArchive(status);
     checked.Update(CheckSameArchive(site));
     if (!checked.ok()) return done(checked);
     const std::optional<ArchiveControl::Access> running = archive_.access();
@@ -179,18 +171,13 @@ absl::Status ArchiveEndpoints::CheckSameArchive(const SiteFile& site) const {
       "key");
 }
 
-void ArchiveEndpoints::Begin(const SiteFile& site, const std::string& text, MonotonicTime deadline, HttpDone done) {
+void ArchiveEndpoints::Begin(const SiteFile& site, const std::string& text, HttpDone done) {
   // Another start may have succeeded while the bucket was tested.
   if (const absl::Status same = CheckSameArchive(site); !same.ok()) return done(RefuseStart(same));
-  archive_.Begin(site, [this, site, text, deadline, done = std::move(done)](const absl::Status& begun) mutable {
+  archive_.Begin(site, [text, done = std::move(done)](const absl::Status& begun) mutable {
     if (begun.ok()) return done(Answer({kExitDone, text}));
-    if (absl::IsAlreadyExists(begun)) return done(RefuseStart(begun));
-    if (!absl::IsFailedPrecondition(begun))
-      return done(Answer({kExitNot, "the archive may not have started: " + CauseOf(begun)}));
-    if (loop_.Now() >= deadline) return done(RefuseStart(begun));
-    loop_.PostAfter(kBeginRetry, [this, site, text, deadline, done = std::move(done)]() mutable {
-      Begin(site, text, deadline, std::move(done));
-    });
+    if (absl::IsAlreadyExists(begun) || absl::IsFailedPrecondition(begun)) return done(RefuseStart(begun));
+    done(Answer({kExitNot, "the archive may not have started: " + CauseOf(begun)}));
   });
 }
 

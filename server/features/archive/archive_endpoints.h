@@ -70,7 +70,7 @@ class ArchiveEndpoints {
   void Check(const SiteFile& site, OtherArchives others, BucketTester::Done done);
   absl::Status CheckSameArchive(const SiteFile& site) const;
   // Proposes the start. `text` is the response after a success.
-  void Begin(const SiteFile& site, const std::string& text, MonotonicTime deadline, HttpDone done);
+  void Begin(const SiteFile& site, const std::string& text, HttpDone done);
   // Stores the settings that outlive the archive, and then calls Flush.
   void RecordStop(const ClusterStatus& status, StopTerms terms, OperatorCommands::Done done);
   void Flush(StopTerms terms, OperatorCommands::Done done);

@@ -18,8 +18,8 @@ void ArchiveFeature::OnApplied(const AppliedChange& change) {
     archiver_.MakeRestorePoint([](const absl::StatusOr<uint64_t>&) {});
 }
 
-StatusSection ArchiveFeature::Describe(const ClusterStatus& status, StatusForm form) {
-  return DescribeArchive(archiver_.status().get(), status, form);
+StatusSection ArchiveFeature::Describe(const ClusterStatus& status, StatusForm /*form*/) {
+  return DescribeArchive(archiver_.status().get(), status);
 }
 
 void ArchiveFeature::RefreshGauges() {

@@ -6,9 +6,7 @@
 #include <utility>
 #include <vector>
 
-#include "absl/strings/str_cat.h"
 #include "server/admin/describe.h"
-#include "server/admin/status_html.h"
 #include "server/base/runtime/json_object.h"
 #include "server/base/runtime/printable.h"
 #include "server/base/runtime/time_text.h"
@@ -56,37 +54,45 @@ std::vector<std::pair<std::string, std::string>> ArchiveFacts(const ArchiveStatu
   return facts;
 }
 
-std::vector<std::string> ArchiveWarnings(const ArchiveStatus& archive, const ClusterStatus& status) {
+std::vector<StatusWarning> ArchiveWarnings(const ArchiveStatus& archive, const ClusterStatus& status) {
   const std::string member = NameOf(status, status.member_id);
   const storage::ArchiveProgress& progress = archive.progress;
-  std::vector<std::string> texts;
+  std::vector<StatusWarning> warnings;
   const std::string uploader = status.leader == 0 ? "" : " on the leader " + NameOf(status, status.leader);
   if (!progress.error.empty())
-    texts.push_back("Uploads to the archive fail" + uploader + ": " + Printable(progress.error));
+    warnings.push_back({.code = "archive_failing",
+                        .text = "Uploads to the archive fail" + uploader + ": " + Printable(progress.error)});
   if (!archive.error.empty() && archive.error != progress.error)
-    texts.push_back(member + " cannot use the archive: " + Printable(archive.error));
-  if (texts.empty() && archive.age_seconds > archive.settings.interval_seconds + kArchiveLateSeconds) {
-    texts.push_back("The archive lacks the changes of the last " + SecondsText(archive.age_seconds) +
-                    ". Check the link to the bucket, and archive-rate");
+    warnings.push_back(
+        {.code = "archive_failing", .text = member + " cannot use the archive: " + Printable(archive.error)});
+  if (warnings.empty() && archive.age_seconds > archive.settings.interval_seconds + kArchiveLateSeconds) {
+    warnings.push_back({.code = "archive_late",
+                        .text = "The archive lacks the changes of the last " + SecondsText(archive.age_seconds),
+                        .advice = "Check the link to the bucket, and archive-rate"});
   }
-  if (!progress.warning.empty()) texts.push_back("The archive needs attention: " + Printable(progress.warning));
+  if (!progress.warning.empty())
+    warnings.push_back(
+        {.code = "archive_attention", .text = "The archive needs attention: " + Printable(progress.warning)});
   if (!archive.incident.empty()) {
-    texts.push_back("The archive had an incident: " + Printable(archive.incident) +
-                    ". When you have seen to it, run regent confirm");
+    warnings.push_back({.code = "archive_incident",
+                        .text = "The archive had an incident: " + Printable(archive.incident),
+                        .advice = "When you have seen to it, run regent confirm"});
   }
   if (archive.clock_error_seconds != 0) {
-    texts.push_back("The clock of " + member + " is " + SecondsText(std::abs(archive.clock_error_seconds)) +
-                    (archive.clock_error_seconds > 0 ? " ahead of" : " behind") +
-                    " that of the bucket. The archive uses the bucket's time; correct the wrong clock");
+    warnings.push_back({.code = "wrong_clock",
+                        .text = "The clock of " + member + " is " + SecondsText(std::abs(archive.clock_error_seconds)) +
+                                (archive.clock_error_seconds > 0 ? " ahead of" : " behind") + " that of the bucket",
+                        .advice = "The archive uses the bucket's time; correct the wrong clock"});
   }
-  return texts;
+  return warnings;
 }
 
-std::vector<std::string> MissingArchiveWarnings(const ClusterStatus& status) {
+std::vector<StatusWarning> MissingArchiveWarnings(const ClusterStatus& status) {
   if (!status.expects_archive) return {};
   return {
-      "The cluster has had no archive since its restore. Run regent archive start FILE with its site file, or "
-      "regent archive stop if the cluster needs none"};
+      {.code = "missing_archive",
+       .text = "The cluster has had no archive since its restore",
+       .advice = "Run regent archive start FILE with its site file, or regent archive stop if the cluster needs none"}};
 }
 
 std::string ArchiveJson(const ArchiveStatus& archive) {
@@ -145,38 +151,26 @@ std::string RestorableText(const ArchiveStatus& archive, bool has_quorum) {
          (archive.progress.error.empty() ? "" : ", as far as the bucket could be checked");
 }
 
-StatusSection DescribeArchive(const ArchiveStatus* archive, const ClusterStatus& status, StatusForm form) {
-  StatusSection section{.json_name = "archive", .json = "null"};
-  for (std::string& text : archive == nullptr ? MissingArchiveWarnings(status) : ArchiveWarnings(*archive, status))
-    section.warnings.push_back({std::move(text)});
-  if (archive == nullptr) return section;
-  if (form == StatusForm::kJson) {
-    section.json = ArchiveJson(*archive);
-    return section;
-  }
-  const std::string state = RestorableText(*archive, status.quorum);
-  const auto facts = ArchiveFacts(*archive, NameOf(status, status.member_id));
-  if (form == StatusForm::kText) {
-    section.text = "Archive: " + state + "\n";
-    for (const auto& [label, value] : facts) absl::StrAppend(&section.text, "  ", label, ": ", value, "\n");
-    return section;
-  }
-  html::Level level = IsRestorable(*archive) && section.warnings.empty() ? html::Level::kGood : html::Level::kWarning;
-  if (!ArchiveError(*archive).empty()) level = html::Level::kBad;
-  section.html = html::SectionOfFacts("Archive", level, state, facts);
+StatusSection DescribeArchive(const ArchiveStatus* archive, const ClusterStatus& status) {
+  if (archive == nullptr) return {.warnings = MissingArchiveWarnings(status), .json_name = "archive", .json = "null"};
+  StatusSection section{.title = "Archive",
+                        .state = RestorableText(*archive, status.quorum),
+                        .facts = ArchiveFacts(*archive, NameOf(status, status.member_id)),
+                        .warnings = ArchiveWarnings(*archive, status),
+                        .json_name = "archive",
+                        .json = ArchiveJson(*archive)};
+  section.severity = IsRestorable(*archive) && section.warnings.empty() ? Severity::kGood : Severity::kWarning;
+  if (!ArchiveError(*archive).empty()) section.severity = Severity::kBad;
   return section;
 }
 
 StatusPart ArchiveStatusPart(const ArchiveStatus* archive, const ClusterStatus& status) {
-  if (archive == nullptr)
-    return {.text = "The cluster has no archive. regent archive start begins one.\n",
-            .json = "null",
-            .warnings = MissingArchiveWarnings(status),
-            .is_good = false};
-  return {.text = DescribeArchive(archive, status, StatusForm::kText).text,
-          .json = ArchiveJson(*archive),
-          .warnings = ArchiveWarnings(*archive, status),
-          .is_good = IsRestorable(*archive)};
+  const StatusSection section = DescribeArchive(archive, status);
+  return {
+      .text = archive == nullptr ? "The cluster has no archive. regent archive start begins one.\n" : section.Text(),
+      .json = section.json,
+      .warnings = section.warnings,
+      .is_good = archive != nullptr && IsRestorable(*archive)};
 }
 
 std::string ArchiveRecoveryWarning(const ArchiveStatus* archive) {

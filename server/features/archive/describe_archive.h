@@ -4,8 +4,8 @@
 
 #include <string>
 
+#include "server/admin/status_document.h"
 #include "server/admin/status_part.h"
-#include "server/admin/status_section.h"
 #include "server/base/runtime/metrics.h"
 #include "server/features/archive/archive_status.h"
 #include "server/healing/health/cluster_status.h"
@@ -23,9 +23,9 @@ const std::string& ArchiveError(const ArchiveStatus& archive);
 // a quorum, this member's knowledge may be stale, so the phrase only gives a lower bound.
 std::string RestorableText(const ArchiveStatus& archive, bool has_quorum = true);
 
-// The archive's section of the status, as text, HTML or JSON. `archive` is null if the cluster has no archive.
+// The archive's section of the status. `archive` is null if the cluster has no archive.
 // docs/reference/json.md lists the fields of the JSON.
-StatusSection DescribeArchive(const ArchiveStatus* archive, const ClusterStatus& status, StatusForm form);
+StatusSection DescribeArchive(const ArchiveStatus* archive, const ClusterStatus& status);
 
 // What `regent archive status` prints. It is good if the archive is restorable. `archive` may be null, as above.
 StatusPart ArchiveStatusPart(const ArchiveStatus* archive, const ClusterStatus& status);

@@ -9,13 +9,12 @@
 #include "server/admin/describe.h"
 #include "server/admin/status_html.h"
 #include "server/admin/status_page.h"
+#include "server/admin/text_table.h"
 #include "server/base/runtime/json_object.h"
 #include "server/base/runtime/time_text.h"
 
 namespace regent::server {
 namespace {
-
-using SiteCells = std::array<std::string, 6>;
 
 constexpr size_t kColumnWidthMax = 24;  // a longer text shifts only its own row
 
@@ -29,7 +28,7 @@ std::vector<std::string> VersionsOf(const FleetSite& site) {
   return {site.report->versions.begin(), site.report->versions.end()};
 }
 
-SiteCells CellsOf(const FleetSite& site) {
+TableRow CellsOf(const FleetSite& site) {
   const auto age = [](std::optional<int64_t> seconds) {
     return seconds.has_value() ? DurationText(std::chrono::seconds(*seconds)) : "unknown";
   };
@@ -53,12 +52,6 @@ std::string FleetHeadline(const Fleet& fleet) {
   return absl::StrCat(CountText(count), " of ", CountText(fleet.sites.size()),
                       fleet.sites.size() == 1 ? " site" : " sites",
                       count == 1 || fleet.sites.size() == 1 ? " needs" : " need", " attention");
-}
-
-html::Level LevelOfSite(SiteHealth health) {
-  if (health <= SiteHealth::kUnknown) return html::Level::kBad;
-  if (NeedsPerson(health)) return html::Level::kWarning;
-  return health == SiteHealth::kHealthy ? html::Level::kGood : html::Level::kNeutral;
 }
 
 std::string SiteJson(const FleetSite& site) {
@@ -91,23 +84,13 @@ size_t CountNeedingPerson(const Fleet& fleet) {
 }
 
 std::string FleetText(const Fleet& fleet) {
-  const SiteCells headings = {"SITE", "HEALTH", "NODES", "VERSIONS", "BACKUP", "SILENT"};
-  std::array<size_t, std::tuple_size_v<SiteCells>> widths{};
-  const auto measure = [&widths](const SiteCells& cells) {
-    for (size_t i = 0; i < cells.size(); ++i) widths[i] = std::clamp(cells[i].size(), widths[i], kColumnWidthMax);
-  };
-  measure(headings);
-  for (const FleetSite& site : fleet.sites) measure(CellsOf(site));
-  std::string text;
-  const auto print = [&](const SiteCells& cells) {
-    for (size_t i = 0; i + 1 < cells.size(); ++i)
-      text.append(cells[i]).append(widths[i] - std::min(cells[i].size(), widths[i]) + 2, ' ');
-    text += cells.back() + "\n";
-  };
-  print(headings);
-  for (const FleetSite& site : fleet.sites) {
-    print(CellsOf(site));
-    for (const std::string& note : NotesOf(site)) text += "  - " + note + "\n";
+  std::vector<TableRow> rows = {{"SITE", "HEALTH", "NODES", "VERSIONS", "BACKUP", "SILENT"}};
+  for (const FleetSite& site : fleet.sites) rows.push_back(CellsOf(site));
+  const std::vector<std::string> lines = AlignedLines(rows, kColumnWidthMax);
+  std::string text = lines[0];
+  for (size_t i = 0; i < fleet.sites.size(); ++i) {
+    text += lines[i + 1];
+    for (const std::string& note : NotesOf(fleet.sites[i])) text += "  - " + note + "\n";
   }
   return text + FleetHeadline(fleet) + ".\n";
 }
@@ -124,8 +107,8 @@ std::string FleetJson(const Fleet& fleet) {
 }
 
 std::string FleetPage(const Fleet& fleet) {
-  const SiteCells headings = {"Site", "Health", "Nodes", "Versions", "Backup", "Silent"};
-  const bool is_bad = LevelOfSite(fleet.sites.front().health) == html::Level::kBad;
+  const TableRow headings = {"Site", "Health", "Nodes", "Versions", "Backup", "Silent"};
+  const bool is_bad = SeverityOf(fleet.sites.front().health) == Severity::kBad;
   std::string page = absl::StrCat(
       "<!doctype html>\n<html lang=en><head><meta charset=utf-8><title>", FleetHeadline(fleet),
       " – Regent</title><meta http-equiv=Content-Security-Policy content=\"default-src 'none'; style-src "
@@ -143,9 +126,9 @@ std::string FleetPage(const Fleet& fleet) {
   for (const std::string& heading : headings) page += "<th role=columnheader scope=col>" + heading + "</th>";
   page += "</tr></thead><tbody role=rowgroup>";
   for (const FleetSite& site : fleet.sites) {
-    const SiteCells cells = CellsOf(site);
+    const TableRow cells = CellsOf(site);
     absl::StrAppend(&page, "<tr role=row><th role=rowheader scope=row>", html::Escape(cells[0]), "</th><td role=cell>",
-                    html::Mark(LevelOfSite(site.health), html::Capitalized(cells[1])));
+                    html::Mark(SeverityOf(site.health), html::Capitalized(cells[1])));
     for (const std::string& note : NotesOf(site)) page += "<small>" + html::Escape(note) + "</small>";
     for (size_t i = 2; i < cells.size(); ++i)
       absl::StrAppend(&page, "</td><td role=cell data-column=", headings[i], ">", html::Escape(cells[i]));

@@ -7,13 +7,10 @@
 #include "server/admin/control_endpoints.h"
 #include "server/admin/describe.h"
 #include "server/admin/report_filter.h"
-#include "server/admin/status_html.h"
-#include "server/admin/warnings.h"
 #include "server/base/bucket/place.h"
 #include "server/base/bucket/place_bytes.h"
 #include "server/base/runtime/json_object.h"
 #include "server/base/runtime/printable.h"
-#include "storage/disk/formats.h"
 
 namespace regent::server {
 namespace {
@@ -25,22 +22,13 @@ constexpr Duration kExtraReportInterval = std::chrono::minutes(20);
 constexpr int kExtraReportsBurst = 10;
 constexpr int kReportersWithoutQuorum = 2;
 constexpr int kWritesPerName = 250;  // each with up to three attempts
-constexpr char kSectionName[] = "fleet";
+constexpr std::string_view kFailureCode = "fleet_failing";
 
 bool HasToReport(const ClusterStatus& status) {
   if (status.lacks_data || status.was_removed) return false;
   if (status.quorum) return status.leader == status.member_id;
   const auto comes_first = [&status](const MemberStatus& one) { return one.id < status.member_id && Responds(one); };
   return std::ranges::count_if(status.members, comes_first) < kReportersWithoutQuorum;
-}
-
-SiteHealth HealthOf(const ClusterStatus& status, bool has_lost_node) {
-  if (!status.quorum) return SiteHealth::kNoQuorum;
-  if (!status.alarms.empty()) return SiteHealth::kAlarm;
-  if (has_lost_node) return SiteHealth::kDegraded;
-  if (IsHighlyAvailable(status)) return SiteHealth::kHealthy;
-  const size_t machines = status.members.size() + status.spares.size() + (status.witness.has_value() ? 1 : 0);
-  return machines >= 3 && status.voters_max >= 3 ? SiteHealth::kDegraded : SiteHealth::kNotHighlyAvailable;
 }
 
 std::optional<uint32_t> BackupAge(const ClusterStatus& status, std::optional<int64_t> archive_age, double now) {
@@ -57,7 +45,9 @@ bool IsReportOf(uint64_t cluster_id, storage::Bucket& bucket, const std::string&
   return report.ok() && report->cluster_id == cluster_id;
 }
 
-std::string FleetWarning(const std::string& failure) { return "The reports to the fleet fail: " + failure; }
+StatusWarning FleetWarning(const std::string& failure) {
+  return {.code = kFailureCode, .text = "The reports to the fleet fail: " + failure};
+}
 
 // Stores the settings in their order.
 void StoreSettings(ClusterControl& control, std::vector<api::SettingRequest> settings, std::string text,
@@ -120,12 +110,14 @@ StatusSection FleetReporter::Describe(const ClusterStatus& status, StatusForm /*
   if (const MutexLock lock(mutex_); failure.empty()) failure = failure_;
   const std::string state = HasToReport(status) ? "this member reports" : "another member reports";
   StatusSection section{
-      .text = "Fleet: " + Printable(settings.to) + "\n",
-      .json_name = kSectionName,
-      .json = JsonObject().Text("to", settings.to).Flag("reports", HasToReport(status)).Text("error", failure).Take(),
-      .html = html::SectionOfFacts("Fleet", failure.empty() ? html::Level::kNeutral : html::Level::kBad,
-                                   failure.empty() ? state : "the reports fail", {{"Place", settings.to}})};
-  if (!failure.empty()) section.warnings.push_back({FleetWarning(failure)});
+      .title = "Fleet",
+      .severity = failure.empty() ? Severity::kNeutral : Severity::kBad,
+      .state = failure.empty() ? state : "the reports fail",
+      .facts = {{"Place", Printable(settings.to)}},
+      .brief = Printable(settings.to),
+      .json_name = "fleet",
+      .json = JsonObject().Text("to", settings.to).Flag("reports", HasToReport(status)).Text("error", failure).Take()};
+  if (!failure.empty()) section.warnings.push_back(FleetWarning(failure));
   return section;
 }
 
@@ -207,29 +199,26 @@ bool FleetReporter::IsDue(const Condition& condition) {
 
 SiteReport FleetReporter::MakeReport(ClusterStatus status) const {
   parts_.options.complete_status(status);
+  const StatusDocument document = DescribeCluster(status, parts_.features.Describe(status, StatusForm::kJson));
   SiteReport report{.cluster_id = status.cluster_id,
+                    .health = document.health,
                     .backup_age_seconds = BackupAge(status, parts_.archive_age(), parts_.unix_seconds()),
                     .warnings = AlarmTexts(status)};
   if (!status.quorum && quorum_lost_at_.has_value())
     report.outage_seconds = static_cast<uint32_t>((loop_->Now() - *quorum_lost_at_) / std::chrono::seconds(1));
-  std::vector<std::string> troubled;
   for (const std::vector<MemberStatus>* nodes : {&status.members, &status.spares}) {
     for (const MemberStatus& node : *nodes) {
       ++report.nodes;
       report.responding += Responds(node) ? 1 : 0;
       if (!node.version.empty()) report.versions.insert(node.version);
-      if (!Responds(node) || node.state == MemberState::kDiskFull)
-        troubled.push_back(NameOf(status, node.id) + ": " + StateText(node));
     }
   }
-  report.health = HealthOf(status, !troubled.empty());
-  if (!troubled.empty()) report.warnings.push_back(ListText(troubled, ""));
+  if (!document.troubled_nodes.empty()) report.warnings.push_back(ListText(document.troubled_nodes, ""));
   if (const std::string advice = AdviceText(status); NeedsPerson(report.health) && !advice.empty())
     report.warnings.push_back("What to do: " + advice);
-  std::vector<StatusSection> sections = parts_.features.Describe(status, StatusForm::kJson);
-  // A report that arrives disproves this feature's own warning.
-  std::erase_if(sections, [](const StatusSection& section) { return section.json_name == kSectionName; });
-  for (StatusWarning& warning : AllWarnings(status, sections)) report.warnings.push_back(std::move(warning.text));
+  for (const StatusWarning& warning : document.warnings) {
+    if (warning.code != kFailureCode) report.warnings.push_back(warning.Line());  // a report that arrives disproves it
+  }
   for (std::string& warning : report.warnings) warning = HideCredentials(std::move(warning));
   return report;
 }
@@ -300,7 +289,7 @@ std::shared_ptr<storage::Bucket> FleetReporter::Connect(const BucketPlace& place
 void FleetReporter::ShowFailure(const absl::Status& status) {
   std::string failure = Printable(std::string(status.message()));
   if (const MutexLock lock(mutex_); !std::exchange(failure_, failure).empty()) return;
-  LOG_IF(WARNING, !status.ok()) << FleetWarning(failure);
+  LOG_IF(WARNING, !status.ok()) << FleetWarning(failure).Line();
 }
 
 // ---- regent set fleet= ---------------------------------------------------------------------------------------------
@@ -308,13 +297,6 @@ void FleetReporter::ShowFailure(const absl::Status& status) {
 // The first report tests the place. The credentials are stored before the setting that refers to them, and removed
 // after it.
 void FleetReporter::Set(const BucketPlace& given, const ClusterStatus& status, OperatorCommands::Done done) {
-  // A new cluster begins with a lower format than an upgraded one keeps, and raises it in a moment.
-  const uint8_t format = status.upgrade.has_value() ? status.upgrade->from_format : storage::kCommandFormatNewest;
-  if (format >= storage::kOldestKeptFormat && format < storage::kTextSettingsFormat) {
-    return done({kExitNot,
-                 "the setting fleet needs a newer command format: upgrade all nodes and run regent set upgrade=finish, "
-                 "then try again. After that, no node can go back to the previous release"});
-  }
   const api::SettingRequest no_access{storage::kFleetAccessSetting, ""};
   if (given.to.empty()) {
     return StoreSettings(parts_.control, {{storage::kFleetSetting, ""}, no_access},

@@ -45,12 +45,6 @@ std::optional<SiteHealth> ParseHealth(std::string_view word) {
 
 }  // namespace
 
-std::string_view SiteHealthName(SiteHealth health) {
-  constexpr auto kNames = std::to_array<std::string_view>(
-      {"no_quorum", "alarm", "silent", "unknown", "degraded", "warning", "not_ha", "healthy"});
-  return kNames[static_cast<size_t>(health)];
-}
-
 std::string EncodeSiteReport(const SiteReport& report) {
   std::string text = absl::StrCat(
       std::string(storage::kSiteReportFormat), "cluster ", storage::ToHex(report.cluster_id), "\nhealth ",

@@ -31,27 +31,13 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "server/admin/status_document.h"
 
 namespace regent::server {
 
 inline constexpr char kSiteReportFolder[] = "reports/";
 inline constexpr size_t kSiteReportBytesMax = 8 << 10;  // for readers; EncodeSiteReport needs at most 1.5 KiB
 inline constexpr std::chrono::seconds kSiteSilentAfter = std::chrono::minutes(15);  // without a report, by default
-
-// Worst first. Only a reader concludes kSilent, kUnknown and kWarning.
-enum class SiteHealth : uint8_t {
-  kNoQuorum,
-  kAlarm,               // the cluster refuses writes
-  kSilent,              // the last report is too old
-  kUnknown,             // the last report cannot be read or dated
-  kDegraded,            // a node does not respond, or the cluster has lost its high availability
-  kWarning,             // like one of the next two, but with warnings
-  kNotHighlyAvailable,  // all is well, but the cluster has too few machines to survive a failure
-  kHealthy,
-};
-
-std::string_view SiteHealthName(SiteHealth health);  // "no_quorum"
-inline bool NeedsPerson(SiteHealth health) { return health <= SiteHealth::kWarning; }
 
 struct SiteReport {
   uint64_t cluster_id = 0;

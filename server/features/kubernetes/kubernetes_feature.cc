@@ -7,7 +7,6 @@
 #include <utility>
 
 #include "server/admin/describe.h"
-#include "server/admin/status_html.h"
 #include "server/base/config/url.h"
 #include "server/base/kubernetes/kubernetes_prefix.h"
 #include "server/base/net/ip_address.h"
@@ -26,16 +25,20 @@ std::string CountOfApiServers(size_t count) {
   return (count == 0 ? "no" : std::to_string(count)) + (count > 1 ? " live API servers" : " live API server");
 }
 
-std::string ApiServersWarning(size_t count, size_t needed) {
-  return "Kubernetes has too few live API servers: " + std::to_string(count) + " instead of " + std::to_string(needed) +
-         ". Start kube-apiserver on the machines that lack it, or add a machine";
+StatusWarning ApiServersWarning(size_t count, size_t needed) {
+  return {.code = "few_api_servers",
+          .text = "Kubernetes has too few live API servers: " + std::to_string(count) + " instead of " +
+                  std::to_string(needed),
+          .advice = "Start kube-apiserver on the machines that lack it, or add a machine",
+          .title = "Kubernetes"};
 }
 
-std::string StaleAddressWarning(const std::string& address) {
-  return "An API server advertises " + address +
-         ", which is not the address of any node. If its machine has a new address, run kubeadm reset there, delete "
-         "its "
-         "Node, reboot, and join it again";
+StatusWarning StaleAddressWarning(const std::string& address) {
+  return {
+      .code = "stale_api_server",
+      .text = "An API server advertises " + address + ", which is not the address of any node",
+      .advice = "If its machine has a new address, run kubeadm reset there, delete its Node, reboot, and join it again",
+      .title = "Kubernetes"};
 }
 
 // Empty if they are unknown: a node that is reached by a name or on the loopback interface may have any address.
@@ -122,20 +125,19 @@ StatusSection KubernetesFeature::Describe(const ClusterStatus& status, StatusFor
   if (seen.prefix.empty()) return {};
   const bool is_known = seen.api_servers.has_value();
   const std::vector<std::string> live = seen.api_servers.value_or(std::vector<std::string>());
-  const bool are_too_few = is_known && live.size() < Needed(status);
-  const std::string state = is_known ? CountOfApiServers(live.size()) : "the live API servers are unknown";
-  const std::vector<std::string> stale = FindStale(live, status);
-  const html::Level level = are_too_few || !stale.empty() ? (live.empty() ? html::Level::kBad : html::Level::kWarning)
-                            : live.empty()                ? html::Level::kNeutral
-                                                          : html::Level::kGood;
-  std::vector<std::pair<std::string, std::string>> facts;
-  if (!live.empty()) facts.emplace_back("Addresses", ListText(live, ""));
-  StatusSection section{.text = "Kubernetes: " + state + (live.empty() ? "" : " (" + ListText(live, "") + ")") + "\n",
+  StatusSection section{.title = "Kubernetes",
+                        .state = is_known ? CountOfApiServers(live.size()) : "the live API servers are unknown",
                         .json_name = "kubernetes",
-                        .json = JsonObject().Flag("known", is_known).Texts("api_servers", live).Take(),
-                        .html = html::SectionOfFacts("Kubernetes", level, state, facts)};
-  if (are_too_few) section.warnings.push_back({ApiServersWarning(live.size(), Needed(status)), "Kubernetes"});
-  for (const std::string& address : stale) section.warnings.push_back({StaleAddressWarning(address), "Kubernetes"});
+                        .json = JsonObject().Flag("known", is_known).Texts("api_servers", live).Take()};
+  if (!live.empty()) {
+    section.severity = Severity::kGood;
+    section.facts = {{"Addresses", ListText(live, "")}};
+    section.brief = section.state + " (" + ListText(live, "") + ")";
+  }
+  if (is_known && live.size() < Needed(status))
+    section.warnings.push_back(ApiServersWarning(live.size(), Needed(status)));
+  for (const std::string& address : FindStale(live, status)) section.warnings.push_back(StaleAddressWarning(address));
+  if (!section.warnings.empty()) section.severity = live.empty() ? Severity::kBad : Severity::kWarning;
   return section;
 }
 

@@ -20,21 +20,22 @@ std::span<const NamedUsage> LargestOfFullStore(const UsageStatus& usage) {
 }
 
 // Names the three largest groups.
-std::string NearlyFullWarning(const UsageStatus& usage, const ClusterStatus& status) {
+StatusWarning NearlyFullWarning(const UsageStatus& usage, const ClusterStatus& status) {
   bool has_events = false;
   std::vector<std::string> largest;
   for (const NamedUsage& group : LargestOfFullStore(usage)) {
     largest.push_back(ResourceLabel(group) + " " + BytesText(group.amounts.bytes()));
     has_events |= group.name == "events";
   }
-  std::string text = "the store uses " + FillText(usage.used_bytes, status.quota_bytes) + ". ";
+  std::string text = "The store uses " + FillText(usage.used_bytes, status.quota_bytes);
   if (!largest.empty()) {
     const std::string when = usage.age < std::chrono::minutes(1) ? "" : " " + DurationText(usage.age) + " ago";
-    text += "Largest" + when + ": " + ListText(largest, "") + ". ";
+    text += ". Largest" + when + ": " + ListText(largest, "");
   }
+  std::string advice = "For details, run regent usage";
   if (has_events && status.healing && !status.event_guard.on)
-    text += "To keep the rest free of events, run regent set event-guard=on. ";
-  return text + "For details, run regent usage";
+    advice = "To keep the rest free of events, run regent set event-guard=on. " + advice;
+  return {.code = "nearly_full", .text = text, .advice = advice, .title = "Nearly full"};
 }
 
 std::string UsageStatusJson(const UsageStatus& usage) {
@@ -102,12 +103,8 @@ std::string AmountsJson(const UsageAmounts& amounts, JsonObject object) {
 }
 
 StatusSection DescribeUsage(const UsageStatus& usage, const ClusterStatus& status, StatusForm form) {
-  StatusSection section;
-  if (form == StatusForm::kJson) section = {.json_name = "usage", .json = UsageStatusJson(usage)};
-  if (usage.is_nearly_full) {
-    const std::string text = NearlyFullWarning(usage, status);
-    section.warnings.push_back({form == StatusForm::kPage ? html::Capitalized(text) : text, "Nearly full"});
-  }
+  StatusSection section{.json_name = "usage", .json = UsageStatusJson(usage)};
+  if (usage.is_nearly_full) section.warnings.push_back(NearlyFullWarning(usage, status));
   if (form == StatusForm::kPage) {
     section.html = UsageSection(usage, status);
     section.wide_html = ActivitySection(usage.activity);

@@ -4,7 +4,7 @@
 
 #include <string>
 
-#include "server/admin/status_section.h"
+#include "server/admin/status_document.h"
 #include "server/base/runtime/json_object.h"
 #include "server/features/usage/usage_status.h"
 #include "server/healing/health/cluster_status.h"
@@ -22,8 +22,8 @@ std::string FillText(uint64_t used_bytes, int64_t quota_bytes);
 // Returns a JSON object with the fields of `object`, followed by keys, live_bytes, history_bytes and writes.
 std::string AmountsJson(const UsageAmounts& amounts, JsonObject object = {});
 
-// Returns the status section in the given form. JSON has the object "usage". The other forms have a warning if the
-// store is nearly full, and the HTML page also has bars for the largest resources and the charts of the last hour.
+// The section has the JSON object "usage", and a warning if the store is nearly full. For the page, it also has bars for
+// the largest resources and the charts of the last hour.
 StatusSection DescribeUsage(const UsageStatus& usage, const ClusterStatus& status, StatusForm form);
 
 }  // namespace regent::server

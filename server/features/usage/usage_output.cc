@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <format>
 #include <vector>
 
 #include "absl/strings/ascii.h"
@@ -13,14 +14,9 @@
 namespace regent::server {
 namespace {
 
-constexpr size_t kColumnWidth = 10;
-
 // The name comes last, because it may be long.
 std::string TableLine(const std::array<std::string, 4>& cells, const std::string& name) {
-  std::string line;
-  for (const std::string& cell : cells)
-    line.append(kColumnWidth - std::min(cell.size(), kColumnWidth), ' ').append(cell).append("  ");
-  return line + name + "\n";
+  return std::format("{:>10}  {:>10}  {:>10}  {:>10}  {}\n", cells[0], cells[1], cells[2], cells[3], name);
 }
 
 std::string AmountsLine(const UsageAmounts& amounts, const std::string& name) {

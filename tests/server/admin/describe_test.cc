@@ -16,8 +16,8 @@ using ::testing::IsEmpty;
 
 TEST(DescribeTest, ARenewedCertificateMayNeedARestart) {
   EXPECT_THAT(
-      CertificateWarnings({{.file = "/run/credentials/regent.service/node.crt", .seconds_left = 1}}),
-      ::testing::ElementsAre(HasSubstr("Restart the server if it reads a copy, as with systemd's LoadCredential")));
+      CertificateWarnings({{.file = "/run/credentials/regent.service/node.crt", .seconds_left = 1}}).at(0).advice,
+      HasSubstr("Restart the server if it reads a copy, as with systemd's LoadCredential"));
 }
 
 TEST(DescribeTest, AdvisesWhatMakesTheClusterHighlyAvailable) {

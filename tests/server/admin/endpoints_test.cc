@@ -277,8 +277,8 @@ TEST_F(ControlEndpointsTest, ANodeThatHasJustStartedLooksForTheQuorumFirst) {
   }
 }
 
-TEST_F(ControlEndpointsTest, ANewClusterAgreesOnItsCommandFormatFirst) {
-  control_.outcome = absl::FailedPreconditionError("the request needs command format 2");
+TEST_F(ControlEndpointsTest, ASettingIsProposedAgainAfterAChangeOfTheLeader) {
+  control_.outcome = api::ErrLeaderChanged();
   Ask(Request("POST", "/set?healing=on"));
   scheduler_.RunFor(1s);
   EXPECT_FALSE(response_.has_value());
@@ -387,7 +387,7 @@ TEST_F(ControlEndpointsTest, AnyWarningFailsTheStrictStatus) {
 TEST_F(ControlEndpointsTest, TheStrictStatusDescribesEachFeatureOnce) {
   struct Flapping final : Feature {
     StatusSection Describe(const ClusterStatus&, StatusForm) override {
-      return {.warnings = {{"description " + std::to_string(++descriptions)}}};
+      return {.warnings = {{.code = "test", .text = "description " + std::to_string(++descriptions)}}};
     }
     int descriptions = 0;
   };

@@ -104,7 +104,7 @@ TEST(WitnessStatusTest, IsGoodOnlyIfTheWitnessWorksOrIsNotNeeded) {
   status.failure_tolerance = 0;
   status.witness->problems[0x1002] = "connection refused";
   EXPECT_FALSE(WitnessStatusPart(status).is_good);
-  EXPECT_THAT(WitnessStatusPart(status).warnings, ::testing::ElementsAre(HasSubstr("n2 has trouble")));
+  EXPECT_THAT(WitnessStatusPart(status).warnings.at(0).text, HasSubstr("n2 has trouble"));
 }
 
 }  // namespace

@@ -81,7 +81,7 @@ TEST_F(ControlEndpointsTest, ARemovedNodeNeitherAdvisesNorBeginsARecovery) {
   control_.status = NoQuorum();
   control_.status.lacks_writes = control_.status.was_removed = true;
   EXPECT_THAT(Get("/status"), StartsWith("2 Highly available: unknown. This node was removed from the cluster.\n"));
-  for (const std::string& shown : {Get("/status"), StatusPage(control_.status)}) {
+  for (const std::string& shown : {Get("/status"), StatusPage(DescribeCluster(control_.status))}) {
     EXPECT_THAT(shown, HasSubstr("run regent join"));
     EXPECT_THAT(shown, ::testing::Not(HasSubstr("regent recover")));
   }

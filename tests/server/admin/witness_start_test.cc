@@ -45,15 +45,5 @@ TEST_F(WitnessStartTest, AValidKeyShowsTheMissingQuorum) {
   EXPECT_THAT(control_.changes, ::testing::IsEmpty());
 }
 
-TEST_F(WitnessStartTest, AMemberThatIsDownDuringARollbackPeriodIsNoObstacle) {
-  control_.status = ThreeNodes();
-  control_.status.upgrade = {.from_format = 15};
-  control_.status.format_held_by = {control_.status.members[2].id};
-  bucket_answer_ = absl::PermissionDeniedError("the bucket was asked");
-  EXPECT_THAT(Post("/witness/start"), ::testing::HasSubstr("older version"));
-  control_.status.members[2].state = MemberState::kUnreachable;
-  EXPECT_THAT(Post("/witness/start"), ::testing::HasSubstr("the bucket was asked"));
-}
-
 }  // namespace
 }  // namespace regent::server

@@ -4,7 +4,6 @@
 #include <gtest/gtest.h>
 
 #include "api/contract/errors.h"
-#include "storage/disk/formats.h"
 #include "storage/state/quota.h"
 #include "tests/server/virtual_cluster.h"
 #include "tests/support/compressed_objects.h"
@@ -50,10 +49,9 @@ class EventGuardTest : public ::testing::Test {
  protected:
   void Begin() {
     cluster_.emplace(3, [this](NodeOptions& options) {
-      options.self_healing = options.event_guard_at_start = true;
+      options.self_healing = true;
+      options.event_guard_at_start = guards_at_start_;
       options.quota_bytes = kGuardedQuota;
-      options.command_format_max = format_;
-      options.rollback_period = Duration::zero();
     });
     cluster_->AwaitLeader();
     cluster_->RunFor(std::chrono::seconds(3));
@@ -71,7 +69,7 @@ class EventGuardTest : public ::testing::Test {
   absl::Status Set(const char* name, const char* value) { return Write(api::SettingRequest{name, value}); }
   absl::Status PutEvent() { return cluster_->Put(1, kGuardedKey, "value"); }
 
-  uint8_t format_ = storage::kEventGuardFormat;
+  bool guards_at_start_ = true;
   std::optional<VirtualCluster> cluster_;
 };
 
@@ -139,10 +137,9 @@ TEST_F(EventGuardTest, EitherSettingSwitchesItOffForGood) {
 }
 
 TEST_F(EventGuardTest, AnUpgradedClusterAcceptsEventsUntilItIsSwitchedOn) {
-  --format_;
+  guards_at_start_ = false;
   Begin();
-  EXPECT_FALSE(Set("event-guard", "on").ok());
-  ++format_;
+  guards_at_start_ = true;
   RestartAll();
   EXPECT_TRUE(PutEvent().ok());
   ASSERT_TRUE(Set("event-guard", "on").ok());

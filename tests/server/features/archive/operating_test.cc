@@ -127,27 +127,6 @@ TEST_F(ArchiveCommandsTest, ABucketThatFailsLeavesNoFile) {
   EXPECT_FALSE(fs::exists(file_) || archive_.running.has_value());
 }
 
-TEST_F(ArchiveCommandsTest, AMemberThatIsDownDuringARollbackPeriodIsNoObstacle) {
-  control_.status.upgrade = {.from_format = 15};
-  control_.status.format_held_by = {control_.status.members[2].id};
-  EXPECT_THAT(Start(), HasSubstr("older version"));
-  control_.status.members[2].state = MemberState::kUnreachable;
-  EXPECT_THAT(Start(), StartsWith("0 "));
-}
-
-TEST_F(ArchiveCommandsTest, OlderMembersAndSparesAreNamed) {
-  control_.status.format_held_by = {0x1003, 0x1008};
-  EXPECT_THAT(Start(), AllOf(StartsWith("1 "), HasSubstr("older version: upgrade, start or remove n3 and n8")));
-  EXPECT_FALSE(fs::exists(file_) || archive_.running.has_value());
-}
-
-TEST_F(ArchiveCommandsTest, ANewClusterGetsTimeToRaiseItsFormat) {
-  archive_.on_begin = [attempts = 0](const SiteFile&) mutable {
-    return ++attempts == 1 ? absl::FailedPreconditionError("too old") : absl::OkStatus();
-  };
-  EXPECT_THAT(Start(), StartsWith("0 "));
-}
-
 TEST_F(ArchiveCommandsTest, AStartThatLosesARaceRemovesItsFile) {
   control_.on_read = [this] {
     if (fs::exists(file_)) archive_.running.emplace();
@@ -292,13 +271,14 @@ ArchiveStatus TroubledArchive() {
 }
 
 std::string Shown(const ArchiveStatus& archive, StatusForm form, const ClusterStatus& status = ThreeNodes()) {
-  const std::vector<StatusSection> sections = {DescribeArchive(&archive, status, form)};
-  if (form == StatusForm::kText) return StatusText(status, kNow, sections);
-  return form == StatusForm::kJson ? StatusJson(status, sections) : StatusPage(status, sections);
+  const std::vector<StatusSection> sections = {DescribeArchive(&archive, status)};
+  if (form == StatusForm::kText) return StatusText(DescribeCluster(status, sections), kNow);
+  return form == StatusForm::kJson ? StatusJson(DescribeCluster(status, sections))
+                                   : StatusPage(DescribeCluster(status, sections));
 }
 
 TEST(ArchiveStatusTest, ASoundArchiveAddsFourLines) {
-  EXPECT_EQ(Shown(SoundArchive(), StatusForm::kText), StatusText(ThreeNodes(), kNow) +
+  EXPECT_EQ(Shown(SoundArchive(), StatusForm::kText), StatusText(DescribeCluster(ThreeNodes()), kNow) +
                                                           "Archive: restorable up to 12s ago (revision 70)\n"
                                                           "  Place: s3://backups/a, timeline 00000000000000ab\n"
                                                           "  Oldest: 2026-01-01T11:04:54Z\n"

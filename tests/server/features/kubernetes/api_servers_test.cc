@@ -1,5 +1,6 @@
 // From the keys in the store to the status and to the targets of the proxy, in virtual time.
 #include "server/features/kubernetes/api_servers.h"
+#include "server/admin/status_page.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -78,7 +79,7 @@ TEST_F(ApiServersTest, AStoreWithoutKubernetesShowsNothing) {
   store_.Put("/registry/masterleases/10.0.0.1", "v");
   scheduler_.RunFor(10s);
   const StatusSection section = Section();
-  EXPECT_EQ(section.text + section.json_name + section.html, "");
+  EXPECT_EQ(section.Text() + section.json_name + section.html, "");
   EXPECT_THAT(section.warnings, IsEmpty());
   EXPECT_THAT(Scrape(), Not(HasSubstr("regent_kubernetes_api_servers{")));
   EXPECT_EQ(feature_.Missing("kubernetes", status_), "the store holds no Kubernetes");
@@ -87,9 +88,9 @@ TEST_F(ApiServersTest, AStoreWithoutKubernetesShowsNothing) {
 
 TEST_F(ApiServersTest, TheStatusListsTheLiveOnes) {
   SetLive({"10.0.0.1", "<b>", "fd00::2"}, "/tenant/a/");
-  EXPECT_EQ(Section().text, "Kubernetes: 2 live API servers (10.0.0.1, fd00::2)\n");
+  EXPECT_EQ(Section().Text(), "Kubernetes: 2 live API servers (10.0.0.1, fd00::2)\n");
   EXPECT_EQ(Section().json, R"({"known":true,"api_servers":["10.0.0.1","fd00::2"]})");
-  EXPECT_THAT(Section().html, HasSubstr("<dd>10.0.0.1, fd00::2</dd>"));
+  EXPECT_THAT(StatusPage(DescribeCluster(status_, {Section()})), HasSubstr("<dd>10.0.0.1, fd00::2</dd>"));
   EXPECT_THAT(Section().warnings, IsEmpty());
   EXPECT_THAT(Scrape(), HasSubstr("regent_kubernetes_api_servers{prefix=\"/tenant/a/\"} 2\n"));
   EXPECT_EQ(feature_.Missing("kubernetes", status_), "");
@@ -104,7 +105,7 @@ TEST_F(ApiServersTest, FewerThanTwoAreAWarningUnlessTheNodeIsAlone) {
   EXPECT_THAT(Section().warnings, IsEmpty());
   EXPECT_EQ(feature_.Missing("kubernetes", status_), "");
   SetLive({});
-  EXPECT_EQ(Section().text, "Kubernetes: no live API server\n");
+  EXPECT_EQ(Section().Text(), "Kubernetes: no live API server\n");
   EXPECT_EQ(Section().warnings.size(), 1);
   EXPECT_THAT(Scrape(), HasSubstr("regent_kubernetes_api_servers{prefix=\"/registry/\"} 0\n"));
 }

@@ -29,8 +29,9 @@ std::string Shown(UsageStatus usage, StatusForm form, const ClusterStatus& statu
                                                                        {"<u>", {2, 100 << 10, 0, 0}},
                                                                        {"pods", {3, 10 << 10, 0, 0}}}});
   const std::vector<StatusSection> sections = {DescribeUsage(usage, status, form)};
-  if (form == StatusForm::kText) return StatusText(status, kNow, sections);
-  return form == StatusForm::kJson ? StatusJson(status, sections) : StatusPage(status, sections);
+  if (form == StatusForm::kText) return StatusText(DescribeCluster(status, sections), kNow);
+  return form == StatusForm::kJson ? StatusJson(DescribeCluster(status, sections))
+                                   : StatusPage(DescribeCluster(status, sections));
 }
 
 TEST(StatusUsageTest, NamesTheThreeLargestGroupsOfANearlyFullStore) {
@@ -40,7 +41,7 @@ TEST(StatusUsageTest, NamesTheThreeLargestGroupsOfANearlyFullStore) {
   status.event_guard.on = true;
   EXPECT_THAT(
       Shown(full, StatusForm::kText, status),
-      HasSubstr("Warning: the store uses 850.0 KiB of 1000.0 KiB (85% of the quota). Largest 3m ago: events 500.0 KiB, "
+      HasSubstr("Warning: The store uses 850.0 KiB of 1000.0 KiB (85% of the quota). Largest 3m ago: events 500.0 KiB, "
                 "(other keys) 200.0 KiB, <u> 100.0 KiB. For details, run regent usage\n"));
   EXPECT_THAT(Shown(full, StatusForm::kJson),
               HasSubstr(R"("usage":{"used_bytes":870400,"nearly_full":true,"largest":[{"name":"events",)"
