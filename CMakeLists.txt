@@ -5,7 +5,7 @@ set(oldest_GNU 16)
 set(oldest_Clang 22)
 if(CMAKE_CXX_COMPILER_VERSION VERSION_LESS "${oldest_${CMAKE_CXX_COMPILER_ID}}")
   message(FATAL_ERROR "Regent needs GCC ${oldest_GNU} or clang ${oldest_Clang}, but ${CMAKE_CXX_COMPILER} has the version "
-                      "${CMAKE_CXX_COMPILER_VERSION}. Put a newer g++ first on the PATH, and delete ${CMAKE_BINARY_DIR}.")
+                      "${CMAKE_CXX_COMPILER_VERSION}. Put a newer g++ first on the PATH (see deploy/install-tools), and delete ${CMAKE_BINARY_DIR}.")
 endif()
 
 # Options that CMakePresets.json sets.
@@ -71,6 +71,8 @@ else()
   if(REGENT_UNITY)
     # GCC stops inlining in files that are too large. Allow a group as much as its files have separately: up to 40 × 10,000.
     target_compile_options(regent_flags INTERFACE --param=large-unit-insns=400000)
+    # GCC's garbage collector takes a tenth of the time of a large group if it starts at the default of 128 MiB.
+    target_compile_options(regent_flags INTERFACE --param=ggc-min-heapsize=524288)
   endif()
 endif()
 if(NOT REGENT_STRICT)
@@ -87,8 +89,9 @@ endif()
 
 # A library consists of one or more folders of a layer. tests/tidy checks the includes against the layers of docs/architecture.md.
 #
-#   regent_library(name [DEPS target...] [SOURCES file... | FOLDERS folder... EXCLUDE file...])
-#                                    builds a static library, from all .cc files of FOLDERS (default: this one) or SOURCES
+#   regent_library(name [COLD] [DEPS target...] [SOURCES file... | FOLDERS folder... EXCLUDE file...])
+#                                    builds a static library, from all .cc files of FOLDERS (default: this one) or SOURCES.
+#                                    COLD: its speed hardly matters. GCC then optimises little, and compiles it twice as fast
 #   regent_test(name SOURCES file... DEPS target... [OPTIMIZED])
 #                                    builds a program of unit tests. OPTIMIZED: the test's own code runs long. Without it, it
 #                                    compiles three times as fast
@@ -102,7 +105,7 @@ function(regent_always_optimize target)
 endfunction()
 
 function(regent_library name)
-  cmake_parse_arguments(ARG "" "" "DEPS;SOURCES;FOLDERS;EXCLUDE" ${ARGN})
+  cmake_parse_arguments(ARG "COLD" "" "DEPS;SOURCES;FOLDERS;EXCLUDE" ${ARGN})
   if(NOT ARG_SOURCES)
     set(patterns *.cc)
     if(ARG_FOLDERS)
@@ -115,6 +118,11 @@ function(regent_library name)
   endif()
   add_library(${name} STATIC ${ARG_SOURCES})
   target_link_libraries(${name} PUBLIC regent_flags ${ARG_DEPS})
+  if(NOT ARG_COLD)
+    set_property(GLOBAL APPEND PROPERTY REGENT_HOT_LIBRARIES ${name})
+  elseif(CMAKE_CXX_COMPILER_ID STREQUAL GNU AND NOT CMAKE_BUILD_TYPE STREQUAL Debug)
+    set_target_properties(${name} PROPERTIES REGENT_COLD ON)
+  endif()
 endfunction()
 
 function(regent_test name)

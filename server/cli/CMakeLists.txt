@@ -1,4 +1,4 @@
-regent_library(regent_cli DEPS regent_runtime regent_config regent_net regent_peer regent_admin regent_storage regent_rocks_engine regent_message_json regent_request_messages
+regent_library(regent_cli COLD DEPS regent_runtime regent_config regent_net regent_peer regent_admin regent_storage regent_rocks_engine regent_message_json regent_request_messages
                regent_restore regent_start regent_backup regent_undo regent_usage regent_fleet regent_external_archive absl::strings absl::time)
 
 # The unit for systemd is a part of the program: see unit_text.h.

@@ -1,11 +1,11 @@
 regent_library(regent_messages FOLDERS messages DEPS regent_runtime regent_raft regent_storage regent_service)
-regent_library(regent_peer FOLDERS peer DEPS regent_messages regent_config)
+regent_library(regent_peer FOLDERS peer DEPS regent_messages regent_config regent_proto)
 
 set(gateway_sources json/json_call.cc json/json_gateway.cc json/json_shape.cc json/json_stream.cc)
 regent_library(regent_rpc FOLDERS http grpc json EXCLUDE ${gateway_sources} http/web_socket.cc
                DEPS regent_net regent_service regent_web_socket PkgConfig::NGHTTP2)
 # Boost.Beast compiles slowly, so its only user is in no group of files.
-regent_library(regent_web_socket SOURCES http/web_socket.cc DEPS regent_external_beast absl::statusor)
+regent_library(regent_web_socket COLD SOURCES http/web_socket.cc DEPS regent_external_beast absl::statusor)
 set_target_properties(regent_web_socket PROPERTIES UNITY_BUILD OFF)
 # Only the gateway needs the generated messages; the handlers behind it decode by hand.
 add_library(regent_json_gateway STATIC ${gateway_sources})
