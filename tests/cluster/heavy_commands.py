@@ -198,14 +198,9 @@ def many_small_results(options):
     return f"{entries} entries replayed within {MEMORY_BYTES >> 20} MiB"
 
 
-def await_newest_format(cluster):
-    cluster.leader().await_log("all members can read a newer command format")
-
-
 def too_much_work(options):
     keys = 40_000
     with Cluster(options.binary, folder_of(options, "too_much_work"), 3, FLAGS) as cluster:
-        await_newest_format(cluster)
         first = cluster.leader()
         fill(first, keys, 20)
         revision = first.client().get("mark")[2]
@@ -258,7 +253,6 @@ def long_apply(options):
     """A single member always applies on the log's thread. In a cluster, the leader could also lose its role."""
     for size in 1, 3:
         with Cluster(options.binary, folder_of(options, f"long_apply-{size}"), size, FLAGS) as cluster:
-            await_newest_format(cluster)
             leader = cluster.leader()
             compares = slow_compares(leader, 3)
             term = leader.client().status()["raftTerm"]

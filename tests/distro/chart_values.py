@@ -7,7 +7,7 @@ import subprocess
 import certificates
 from hosts import ROOT, SHARE, WORK, eventually, execute, require
 from regent_test import Failed, processes
-from release_upgrade import LAST_RELEASE
+from regent_test.releases import LAST_RELEASE
 
 CHART = ROOT / "deploy/helm/regent"
 FOLDER = WORK / "chart_values"

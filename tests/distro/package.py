@@ -59,7 +59,7 @@ def restore_and_leave(variant):
 
 
 def upgraded_package(suite, variant):
-    """The release had a dynamic user. Without a quorum, neither dpkg nor the boot waits."""
+    """The first node has its backups from a release with a dynamic user. Without a quorum, neither dpkg nor the boot waits."""
     with booted(f"package_{suite}", 3, suite, variant=variant) as hosts:
         first = hosts[0]
         for host in hosts:
@@ -68,8 +68,10 @@ def upgraded_package(suite, variant):
         first.run(ETCDCTL + "put greeting hello")
         set_up_backups = blocks("operate/backup.md", "Back up automatically")[0]
         first.run(set_up_backups)
+        first.run('systemctl stop regent; userdel regent; for folder in $(systemctl show --property=ReadWritePaths --value regent); do '
+                  '[ ! -d "${folder#-}" ] || chown -R 61500 "${folder#-}"; done')
         for host in hosts:
-            host.run(INSTALL.format("regent") + "; regent status --wait=synced")
+            host.run(INSTALL.format("regent") + "; systemctl start regent; regent status --wait=synced")
             require(host.run('ps -o user= "$(systemctl show --property=MainPID --value regent)"; grep -c ^regent: /etc/passwd').split() == ["regent", "1"],
                     f"{host.name} does not run as a system user")
         hosts[1].run(set_up_backups)

@@ -12,12 +12,11 @@ from kine_server import Kine, change
 from regent_test import processes, threads
 from regent_test.clients import plain, text
 from regent_test.healing_nodes import until
-from release_upgrade import LAST_RELEASE, THIRD_RELEASE
+from regent_test.releases import last_release
 from rolling import await_synced, in_turn, replace_program
 from sides import QUIET, Etcd, Regent, Site
 from stage import leader_of, refused, succeeded
 from unvisited import page_of, require
-from upgrade import build_older
 from valve import Valve
 
 BALLAST_KEYS, BALLAST_BYTES = 40, 50_000
@@ -66,11 +65,11 @@ def phase_on(node):
 
 
 class Move:
-    """Three members and a spare with a release, and a source that they reach through a valve."""
+    """Three members and a spare with the previous release, and a source that they reach through a valve."""
 
-    def __init__(self, site, kind, release):
+    def __init__(self, site, kind):
         self.site, self.is_kine, self.new_program = site, kind is Kine, site.program
-        site.program = build_older(release)
+        site.program = last_release()
         self.source, self.regent = kind(site), Regent(site, 4, healing=True)
         self.valve, self.writers = site.enter_context(Valve(self.source.urls)), Writers(self.regent.members)
         self.switch_flags = [NO_FENCE] * self.is_kine
@@ -164,24 +163,6 @@ def following(move):
     return move.switch_and_finish()
 
 
-def copying(move):
-    """The source compacts revisions that the stopped cluster has missed."""
-    move.follow()
-    move.regent.kill()
-    move.add_ballast("/missed/")
-    if move.is_kine:
-        move.source.stop()
-        move.source.compact()
-        move.source.start()
-    else:
-        move.source.do(f"compact --physical {move.source.first.revision()}")
-    move.valve.bytes_max = NO_COPY_BYTES
-    move.regent.start()
-    move.upgrade_in("copying", move.require_forwarding)
-    move.valve.open()
-    return move.switch_and_finish()
-
-
 def differs(move):
     """No transition leaves this phase. The source keeps all writes, and the new program refuses to switch, too."""
     etcd, regent = move.source, move.regent
@@ -244,10 +225,10 @@ def leaving(move):
     return move.switch_and_finish()
 
 
-def scenario_of(kind, phase, release=LAST_RELEASE):
+def scenario_of(kind, phase):
     def scenario(options):
         with Site(scenario.__name__, options.seed, suite="upgrade") as site:
-            return phase(Move(site, kind, release))
+            return phase(Move(site, kind))
     scenario.__name__ = f"{kind.__name__.lower()}_{phase.__name__}"
     return scenario
 
@@ -255,5 +236,3 @@ def scenario_of(kind, phase, release=LAST_RELEASE):
 # There is no way back to kine, and a cluster that differs treats both sources alike.
 SCENARIOS = [*(scenario_of(Etcd, phase) for phase in (first_copy, following, differs, holding, serving, leaving)),
              *(scenario_of(Kine, phase) for phase in (first_copy, following, holding, serving))]
-# Later releases enter this phase only when they have the whole snapshot, so the valve cannot keep them in it.
-SCENARIOS_OF_THIRD_RELEASE = [scenario_of(kind, copying, THIRD_RELEASE) for kind in (Etcd, Kine)]

@@ -2,10 +2,9 @@
 import signal
 
 from regent_test.healing_nodes import PATIENCE_SECONDS, HealingNode, until
-from release_upgrade import LAST_RELEASE
+from regent_test.releases import RAISING
 from stage import leader_of
 from unvisited import require
-from upgrade import RAISING, newest_format
 
 
 def replace_program(node, program):
@@ -21,15 +20,14 @@ def await_synced(node):
 
 def in_turn(nodes, program, chance):
     """Yields each node, whose program the caller replaces. The leader is the second, and the rest of the order is random.
-    At the end, it finishes the upgrade, if the program has a newer command format."""
+    At the end, it finishes the upgrade."""
     raises, order = count_raises(nodes), chance.sample(nodes, len(nodes))
     for turn in range(len(nodes)):
         require(count_raises(nodes) == raises, "the command format has risen before the last node was upgraded")
         leader, old = leader_of(nodes), [node for node in order if node.program != program]
         yield leader if turn > 0 and leader in old else next((node for node in old if node is not leader), leader)
-    if newest_format() > newest_format(LAST_RELEASE):
-        require(count_raises(nodes) == raises, "the command format has risen without a rollback period")
-        finish_upgrade(nodes)
+    require(count_raises(nodes) == raises, "the command format has risen without a rollback period")
+    finish_upgrade(nodes)
 
 
 def finish_upgrade(nodes: list[HealingNode]) -> None:

@@ -3,20 +3,22 @@ import argparse
 import contextlib
 import functools
 import os
+import shutil
 import time
 import types
+from pathlib import Path
 from typing import Any
 
 from load import Load
 from mock_bucket import MockBucket
 from regent_test.clients import Client
 from regent_test.healing_nodes import PATIENCE_SECONDS, until
-from release_upgrade import LAST_RELEASE, LogsInAsRoot
+from regent_test.releases import NEWEST_FORMAT, PREVIOUS_FORMAT, last_release
 from rolling import await_synced, count_raises, replace_program
-from stage import Node, Stage, refused, succeeded
+from stage import Node, Stage, succeeded
 from two_machines import await_pair, begin_pair
 from unvisited import require
-from upgrade import build_older, newest_format
+from with_spares import LogsInAsRoot
 
 PERIOD_SECONDS = 7 * 24 * 3600
 
@@ -63,14 +65,13 @@ def await_equal_stores(nodes: list[Node]) -> None:
 
 
 def require_period(node: Node) -> None:
-    """The status has the whole period ahead, and a command that needs the new format says how to get it."""
+    """The status has the whole period ahead."""
     until(lambda: "ends" in node.status()["upgrade"], "the date")
     before, upgrade, after = time.time(), node.status()["upgrade"], time.time()
     require(before - 3600 < upgrade["ends"] - PERIOD_SECONDS <= after, f"at {after}, the status has {upgrade}")
-    require((upgrade["from_format"], upgrade["to_format"]) == (newest_format(LAST_RELEASE), newest_format()), f"the status has {upgrade}")
+    require((upgrade["from_format"], upgrade["to_format"]) == (PREVIOUS_FORMAT, NEWEST_FORMAT), f"the status has {upgrade}")
     for shown in node.run("status")[1], node.page("/"):
         require(f"Nodes can go back to {upgrade['from_version']} until 2" in shown, f"the status lacks the date: {shown}")
-    refused(node.run("set", "name=shop-17"), "regent set upgrade=finish")
 
 
 def go_back(nodes: list[Node], older: str, load: Load) -> None:
@@ -93,7 +94,7 @@ def replace_a_voter(nodes: list[Node]) -> None:
 
 def way_back_with_users_spares_and_an_archive(options: argparse.Namespace) -> str:
     with Stage("way_back_with_users_spares_and_an_archive", options.seed, suite="upgrade") as stage:
-        stage.program = older = build_older(LAST_RELEASE)
+        stage.program = older = last_release()
         nodes = stage.cluster(5)
         first = nodes[0]
         stage.begin(first, stage.directory())
@@ -123,7 +124,6 @@ def way_back_with_users_spares_and_an_archive(options: argparse.Namespace) -> st
                 as_root(first, "put", "ballast", os.urandom(1 << 20))
             first.archive(lambda seen: seen["verified_mark"] > 1, "a base that the new program has written")
             written, revision = set(load.acknowledged), archive_all()
-            refused(first.run("set", "fleet=s3://backups/fleet"), "regent set upgrade=finish")
             first.regent("set", "upgrade=hold")
             go_back(stage.random.sample(nodes, 5), older, load)
         await_equal_stores(nodes)
@@ -150,7 +150,7 @@ def way_back_with_users_spares_and_an_archive(options: argparse.Namespace) -> st
 def way_back_with_a_witness(options: argparse.Namespace) -> str:
     """Each machine takes over from the other, with the new program and after the way back."""
     with Stage("way_back_with_a_witness", options.seed, suite="upgrade") as stage:
-        stage.program = older = build_older(LAST_RELEASE)
+        stage.program = older = last_release()
         store = stage.enter_context(MockBucket(stage.folder))
         nodes = stage.random.sample(begin_pair(stage, store), 2)
         raises, kinds = count_raises(nodes), set()
@@ -176,14 +176,14 @@ def way_back_with_a_witness(options: argparse.Namespace) -> str:
         await_equal_stores(nodes)
         require(count_raises(nodes) == raises, "the command format has risen")
         formats = {kind for kind in kinds if b"this bucket" not in kind}  # no node reads the objects that test the bucket
-        require(formats == {b"regent check-in 1", b"regent bid 1"}, f"the bucket has received {formats}")
+        require(formats == {b"regent check-in 2", b"regent bid 1"}, f"the bucket has received {formats}")
         return str(load)
 
 
 def way_back_after_a_recovery(options: argparse.Namespace) -> str:
     """A bad release may cost the quorum, and the way back is then needed most."""
     with Stage("way_back_after_a_recovery", options.seed, suite="upgrade") as stage:
-        stage.program = older = build_older(LAST_RELEASE)
+        stage.program = older = last_release()
         survivor, *others = nodes = stage.cluster(3)
         with load_on(nodes) as load:
             install(nodes, options.binary, load)
@@ -203,4 +203,39 @@ def way_back_after_a_recovery(options: argparse.Namespace) -> str:
         return str(load)
 
 
-SCENARIOS = [way_back_with_users_spares_and_an_archive, way_back_with_a_witness, way_back_after_a_recovery]
+def lose_store(node: Node, load: Load) -> None:
+    """The node copies the store of another member, and keeps its ID."""
+    before = ids_by_name([node])[node.name]
+    node.stop()
+    for store in Path(node.data, "member").glob("store-0*"):
+        shutil.rmtree(store)
+    node.start()
+    await_synced(node)
+    load.await_write_after(time.monotonic())
+    require(ids_by_name([node])[node.name] == before, f"{node.name} has another ID after its repair")
+
+
+def way_back_after_repairs_and_joins(options: argparse.Namespace) -> str:
+    """Each program repairs its store from the other one, and joins through the other one."""
+    with Stage("way_back_after_repairs_and_joins", options.seed, suite="upgrade") as stage:
+        stage.program = older = last_release()
+        first, second, third = nodes = stage.cluster(3)
+        with load_on(nodes) as load:
+            install([first], options.binary, load)
+            lose_store(first, load)
+            install([second], options.binary, load)
+            lose_store(third, load)
+            first.regent("set", "standbys=2")
+            for number, (program, issuer) in enumerate([(options.binary, third), (older, first)], 4):
+                nodes.append(stage.enter_context(Node(program, stage.folder, f"n{number}", first.flags)))
+                nodes[-1].start("--join=" + issuer.token())
+                await_synced(nodes[-1])
+            install([node for node in nodes if node.program == older], options.binary, load)
+            require_period(first)
+            go_back(nodes, older, load)
+        await_equal_stores(nodes)
+        require(len(with_data(nodes)) == len(nodes), "a node that has joined has no data")
+        return str(load)
+
+
+SCENARIOS = [way_back_with_users_spares_and_an_archive, way_back_with_a_witness, way_back_after_a_recovery, way_back_after_repairs_and_joins]

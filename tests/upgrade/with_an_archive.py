@@ -1,11 +1,10 @@
 """The last release begins an archive, and the new program continues, verifies and restores it."""
 from any_moment import Recording, check_second
 from canaries import must_fail
-from release_upgrade import LAST_RELEASE
+from regent_test.releases import last_release
 from rolling import await_synced, in_turn, replace_program
 from stage import Stage, State, names_in, succeeded
 from unvisited import require
-from upgrade import build_older
 
 WRITES_IN_PERIOD = 150
 
@@ -13,7 +12,7 @@ WRITES_IN_PERIOD = 150
 def upgrade_with_an_archive(options):
     """The periods are those before, between and after the upgrades of the nodes. Moments of each are restored."""
     with Stage("upgrade_with_an_archive", options.seed, suite="upgrade") as stage:
-        stage.program = build_older(LAST_RELEASE)
+        stage.program = last_release()
         store, nodes = stage.directory(), stage.cluster(4)
         stage.begin(nodes[0], store)
         timeline, recording = nodes[0].archive()["timeline"], Recording(nodes, stage.random)
