@@ -130,7 +130,7 @@ def restored_site(options):
 def months_or_minutes(options):
     """archive-keep=3m is refused where an operator gives it, but not in the cluster file that regent join 0.4.0 has stored."""
     folder, advice = fresh_folder(options, "months_or_minutes"), "write 90d for three months, or 180s"
-    with HealingNode(options.binary, folder, "n1") as node:
+    with HealingNode(options.binary, folder, "n1", (f"--member-file-dir={folder}/system",)) as node:
         command = [options.binary, "prepare", "shop-17", f"--nodes=127.0.0.1:{node.peer_port}", "archive-keep=1h30m"]
         text = subprocess.run(command, capture_output=True, text=True, check=True).stdout
         old = re.sub("archive-keep = .*", "archive-keep = 3m", text)
