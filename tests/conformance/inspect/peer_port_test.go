@@ -24,13 +24,14 @@ func frame(kind byte, payload []byte) []byte {
 
 // hello returns the hello of an unknown member, see server/transport/peer/hello.h.
 func hello(cluster, to uint64) []byte {
-	text := append([]byte("REGENT PEER\n"), 1, 0, 1, 0, 1)
+	text := append([]byte("REGENT PEER\n"), 2, 0, 2, 0, 1)
 	for _, number := range []uint64{cluster, 77, to} {
 		text = binary.LittleEndian.AppendUint64(text, number)
 	}
 	text = binary.LittleEndian.AppendUint64(append(text, 0), 0) // no URLs, and no incarnation
 	// The server refuses members that cannot read its command format, which rises soon after its start.
-	return frame(1, append(text, math.MaxUint8))
+	text = append(text, math.MaxUint8)
+	return frame(1, append(text, make([]byte, 3*8)...)) // no last index, process or origin
 }
 
 // A member that adopts the term 2^64 - 1 could never win another election.
@@ -48,7 +49,7 @@ func TestATermThatNobodyCountedIsNotAdopted(t *testing.T) {
 	defer connection.Close()
 	_ = connection.SetDeadline(time.Now().Add(server.CallPatience))
 	_, _ = connection.Write(hello(before.Header.ClusterId, before.Header.MemberId))
-	if _, err := io.ReadFull(connection, make([]byte, len(frame(2, []byte{1, 0, 0})))); err != nil {
+	if _, err := io.ReadFull(connection, make([]byte, len(frame(2, []byte{2, 0, 0})))); err != nil {
 		t.Fatal("no welcome: ", err)
 	}
 	heartbeat := append(binary.AppendUvarint([]byte{4}, math.MaxUint64), 0, 0)
