@@ -83,7 +83,7 @@ BANNED = {
 ARCHITECTURE = "docs/architecture.md"
 PUT_FILES_MAX = 15  # that a reader has to open to follow a put
 
-SLOT_MINUTES_MAX = 45
+SLOT_MINUTES_MAX = 43
 NUMBERS_CHECKED_FROM = 16  # of .ci/slot
 # Every `tests/run` has tidy. static and spare together run all of conformance, and a benchmark needs an idle machine.
 SUITES_WITHOUT_SLOT = ("tidy", "manual", "conformance", "kubernetes", "bench")
