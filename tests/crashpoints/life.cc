@@ -48,6 +48,7 @@ class Life::Engine final : public storage::Engine {
   std::unique_ptr<storage::RowIterator> Iterate(std::string upper_bound, storage::Scope scope) const override {
     return engine_->Iterate(std::move(upper_bound), scope);
   }
+  std::unique_ptr<const storage::Rows> Freeze() const override { return engine_->Freeze(); }
 
   // Lets RocksDB finish its work before it would stall the write: during a stall, nothing else could make progress.
   void Write(const storage::Batch& batch) override {

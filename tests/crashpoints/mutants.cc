@@ -29,6 +29,7 @@ class SpoiledEngine final : public storage::Engine {
     }
     return found;
   }
+  std::unique_ptr<const storage::Rows> Freeze() const override { return engine_->Freeze(); }
 
   void Write(const Batch& batch) override {
     if (batch.empty()) return;
