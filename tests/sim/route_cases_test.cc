@@ -56,7 +56,7 @@ bool Takes(Way way, const Facts& method) {
 std::string Expected(Way way, Trouble trouble, const Facts& method, const std::string& usual) {
   const bool is_unary = method.shape == Facts::Shape::kUnary, writes = method.effect != Facts::Effect::kReads;
   const bool is_about_lease = method.path().starts_with("/etcdserverpb.Lease/");
-  if (way == Way::kKine && writes && trouble >= Trouble::kLostAfter)
+  if (way == Way::kKine && writes && (trouble == Trouble::kLostAfter || trouble == Trouble::kOversized))
     return usual;  // it asks its cluster first, so it comes later
   switch (trouble) {
     case Trouble::kNone:
@@ -100,6 +100,8 @@ class Stage {
     Installation* const target = FindTarget();
     if (trouble_ == Trouble::kLostBefore) Lose(target, /*loses_power=*/false);
     if (trouble_ == Trouble::kFullQueue) {
+      // A write for kine asks its cluster first, so the queue must stay full for that long.
+      if (way_ == Way::kKine) etcd_->faults().delays_ranges = true;
       const auto read = server::RangeOnSource({.key = "k"});
       for (int call = 0; call < 100; ++call) ClientCall::Start(entry_->process(), {read.path, read.message});
       for (int call = 0; call < 100; ++call) ClientCall::Start(entry_->process(), {server::kSourceWatch, ""});

@@ -151,6 +151,8 @@ class SimulatedEtcd::Exchange final : public api::Call, public std::enable_share
           std::max(arrives_at_, now + std::chrono::milliseconds(etcd_.random_() % (1000 >> etcd_.random_() % 6)));
     if (etcd_.faults_.delays_puts && path_.ends_with("/Watch"))
       arrives_at_ = std::max(arrives_at_, now + std::chrono::milliseconds(80));
+    if (etcd_.faults_.delays_ranges && path_.ends_with("/Range"))
+      arrives_at_ = std::max(arrives_at_, now + std::chrono::milliseconds(200));
     arrives_at_ = std::max(arrives_at_ + Duration(1), now + etcd_.site_.wires().Delay());
     etcd_.wire_->PostAfter(arrives_at_ - now, [self = shared_from_this(), arrive = std::move(arrive)] { arrive(); });
   }

@@ -25,6 +25,7 @@ class SimulatedEtcd {
     const Installation* cut_off = nullptr;
     bool delays_alarms = false;  // their changes arrive up to ten seconds late
     bool delays_puts = false;    // some, or their responses, by up to a second; events lag, too
+    bool delays_ranges = false;  // each of their messages by 200 ms
     bool loses_responses = false;
     bool stalls_watches = false;
   };
