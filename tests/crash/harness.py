@@ -128,7 +128,8 @@ def highest_revision(record):
     highest = 0
     with open(record) as file:
         for line in file:
-            highest = max(highest, int(line.rsplit(" ", 1)[1]))
+            if line.endswith("\n"):  # a signal may end the writers in the middle of the last line
+                highest = max(highest, int(line.rsplit(" ", 1)[1]))
     return highest
 
 
