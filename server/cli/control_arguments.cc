@@ -81,7 +81,7 @@ std::vector<Command> CommandsOnNodes() {
        .words = {}},
       {.name = "create",
        .arguments = "",
-       .summary = "Create the cluster of a cluster file without a missing machine.",
+       .summary = "Create a prepared cluster without a missing machine.",
        .details = "The machines of a cluster file wait until all listed machines answer. If one never comes, run this\n"
                   "command once, on the first of the other listed machines. The missing machine can join later.\n"
                   "If that machine has ever been in the cluster, start it instead: the new cluster is empty.\n",

@@ -13,7 +13,7 @@ const std::array<Command, 2>& SetupTable() {
   static const std::array<Command, 2> kCommands = {
       {{.name = "init",
         .arguments = "",
-        .summary = "Start a new cluster on this machine, empty or from a backup.",
+        .summary = "Start a new cluster here, empty or from a backup.",
         .details =
             "Writes the settings to /etc/default/regent, starts the system service, and prints the command that\n"
             "adds another machine. With --kubernetes, the machine needs kubeadm, kubectl, the kubelet and a running\n"
