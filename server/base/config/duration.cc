@@ -29,12 +29,14 @@ absl::StatusOr<std::chrono::nanoseconds> ParseDuration(std::string_view text) {
 }
 
 absl::StatusOr<std::chrono::nanoseconds> ParseOwnDuration(std::string_view text) {
-  const size_t unit = text.find_first_not_of("+-.0123456789");
-  if (unit == std::string_view::npos || text[unit] != 'd') return ParseDuration(text);
-  const std::string number(text.substr(0, unit)), rest(text.substr(unit + 1));
-  const std::optional<absl::Duration> hours = ParseGoDuration(number + "h");
-  const std::optional<absl::Duration> with_rest = ParseGoDuration(number + "h" + rest);
-  return InNanoseconds(hours && with_rest ? std::optional(23 * *hours + *with_rest) : std::nullopt, text);
+  // Abseil has no days, so it reads each as an hour, and the other 23 hours are added.
+  std::optional<absl::Duration> total = ParseGoDuration(absl::StrReplaceAll(std::string(text), {{"d", "h"}}));
+  for (size_t unit = text.find('d'); total && unit != std::string_view::npos; unit = text.find('d', unit + 1)) {
+    const size_t number = text.substr(0, unit).find_last_not_of(".0123456789") + 1;
+    const std::optional<absl::Duration> hours = ParseGoDuration(std::string(text.substr(number, unit - number)) + "h");
+    total = hours ? std::optional(*total + (text.starts_with('-') ? -23 : 23) * *hours) : std::nullopt;
+  }
+  return InNanoseconds(total, text);
 }
 
 }  // namespace regent::server

@@ -11,7 +11,7 @@ namespace regent::server {
 
 absl::StatusOr<std::chrono::nanoseconds> ParseDuration(std::string_view text);
 
-// For durations that only Regent has, such as --ttl. It may begin with days of 24 hours: "30d", "1d12h".
+// For durations that only Regent has, such as --ttl. It also has days of 24 hours: "30d", "1d12h".
 absl::StatusOr<std::chrono::nanoseconds> ParseOwnDuration(std::string_view text);
 
 }  // namespace regent::server

@@ -31,6 +31,9 @@ TEST(DurationTest, RefusesWhatIsNone) {
 TEST(DurationTest, OnlyRegentsOwnDurationsHaveDays) {
   EXPECT_EQ(*ParseOwnDuration("30d"), nanoseconds(std::chrono::hours(30 * 24)));
   EXPECT_EQ(*ParseOwnDuration("1.5d30m"), nanoseconds(std::chrono::minutes(36 * 60 + 30)));
+  EXPECT_EQ(*ParseOwnDuration("12h1d"), nanoseconds(std::chrono::hours(36)));
+  EXPECT_EQ(*ParseOwnDuration("-1d1h2d"), nanoseconds(std::chrono::hours(-73)));
+  EXPECT_FALSE(ParseOwnDuration("d").ok());
   EXPECT_FALSE(ParseOwnDuration("200000d").ok());
   EXPECT_FALSE(ParseDuration("1d").ok());
 }
