@@ -7,11 +7,12 @@ import time
 
 from canaries import must_fail
 from regent_test import threads
+from regent_test.checks import require, until
 from regent_test.clients import text
-from regent_test.healing_nodes import until
+from regent_test.clusters import leader_of
+from regent_test.nodes import COMPARED, State
 from regent_test.object_stores import MinIO
-from stage import COMPARED, State, leader_of, names_in
-from unvisited import require
+from stage import names_in
 
 KEYS, KILLS, RESTORES = 40, 5, 100
 

@@ -1,10 +1,10 @@
 """Damage in the bucket is named, and never restored."""
 from pathlib import Path
 
+from regent_test.checks import refused, require, succeeded
 from regent_test.object_stores import MinIO
 from round_trips import fill
-from stage import PREFIX, names_in, refused, succeeded
-from unvisited import require
+from stage import PREFIX, names_in
 
 
 def flipped(body, chance):

@@ -7,11 +7,12 @@ import time
 from typing import Any
 
 from mock_bucket import MockBucket, Refusal
-from regent_test.healing_nodes import until
+from regent_test.checks import refused, require, succeeded, until
+from regent_test.clusters import leader_of
+from regent_test.nodes import Node
 from regent_test.object_stores import MinIO
 from site_reports import PLACE, PREFIX, access, plant, report, run_fleet, sites
-from stage import Node, Stage, leader_of, refused, succeeded
-from unvisited import require
+from stage import Stage
 
 NAME = "shop-17"
 

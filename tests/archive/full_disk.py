@@ -2,10 +2,9 @@
 import os
 import shutil
 
-from regent_test.healing_nodes import until
+from regent_test.checks import require, succeeded, until
 from regent_test.mounts import tmpfs
-from stage import PREFIX, succeeded
-from unvisited import require
+from stage import PREFIX
 
 MIB = 1 << 20
 

@@ -6,9 +6,9 @@ import time
 from pathlib import Path
 
 from mock_bucket import MockBucket, Refusal
-from regent_test.healing_nodes import until
-from stage import PREFIX, execute, leader_of, names_in, refused, succeeded
-from unvisited import require
+from regent_test.checks import execute, refused, require, succeeded, until
+from regent_test.clusters import leader_of
+from stage import PREFIX, names_in
 
 
 def archiving(stage, size=1):

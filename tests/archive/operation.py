@@ -10,12 +10,12 @@ from pathlib import Path
 
 import certificates
 from canaries import must_fail
+from regent_test.checks import refused, require, succeeded, until
 from regent_test.clients import text
-from regent_test.healing_nodes import until
+from regent_test.clusters import leader_of
 from regent_test.object_stores import MinIO
 from regent_test.ports import free_ports
-from stage import PREFIX, leader_of, names_in, refused, succeeded
-from unvisited import require
+from stage import PREFIX, names_in
 
 
 def outage(stage):

@@ -9,10 +9,10 @@ from pathlib import Path
 
 from operators import without_quorum
 from regent_test import ROOT
-from regent_test.healing_nodes import until
+from regent_test.checks import refused, require, succeeded, until
+from regent_test.clusters import leader_of
 from regent_test.object_stores import MinIO
-from stage import PREFIX, leader_of, names_in, refused, succeeded
-from unvisited import require
+from stage import PREFIX, names_in
 
 YEAR = 365 * 86400
 

@@ -1,13 +1,13 @@
 """Each kind of bucket keeps an archive that can be restored."""
 import os
 
-from members import Cluster
 from regent_test import ROOT
+from regent_test.checks import execute, require, succeeded, until
 from regent_test.clients import text
-from regent_test.healing_nodes import until
+from regent_test.clusters import Cluster
+from regent_test.nodes import COMPARED
 from regent_test.object_stores import MinIO, ObjectStore, SeaweedFS
-from stage import COMPARED, execute, names_in, require_equal, succeeded
-from unvisited import require
+from stage import names_in, require_equal
 
 
 def fill(stage, node, store):
@@ -70,7 +70,7 @@ def three_members(stage):
     state = fill(stage, node, stage.directory())[-1]
     cluster = Cluster(stage.program, stage.folder / "new")
     for member in cluster.members:
-        succeeded(stage.run("restore", stage.site, f"--revision={state.revision}", f"--name={member.name}", f"--data-dir={member.folder}/data",
+        succeeded(stage.run("restore", stage.site, f"--revision={state.revision}", f"--name={member.name}", f"--data-dir={member.data}",
                             f"--initial-cluster={cluster.initial()}", f"--initial-advertise-peer-urls={member.peer_url}"))
         node.archived(node.change(member.name))
     with cluster:

@@ -4,24 +4,15 @@ import select
 import socket
 import threading
 import time
-from pathlib import Path
 
 from mock_bucket import MockBucket, Refusal
-from regent_test.healing_nodes import form_cluster, until
-from spares import FAST_FLAGS
-from stage import PREFIX, Node, leader_of
+from regent_test.checks import require, until
+from regent_test.clusters import form_cluster, leader_of
+from regent_test.nodes import FAST_FLAGS, Node
+from stage import PREFIX
 from two_machines import await_pair, begin_pair
-from unvisited import require
 
 SILENT_SERVER, NAME_SERVER = "127.0.53.1", "127.0.53.2"
-
-
-class ResolvingNode(Node):
-    """Has the resolv.conf of its scenario, in a mount namespace of its own."""
-
-    def spawn(self, command, **how):
-        script = 'mount --bind "$0" /etc/resolv.conf && exec "$@"'
-        super().spawn(["unshare", "--mount", "sh", "-c", script, Path(self.data).with_name("resolv.conf"), *command], **how)
 
 
 def answer_lookups(server, is_awake):
@@ -50,7 +41,8 @@ def silent_name_server(stage):
     store = stage.enter_context(MockBucket(stage.folder))
     store.endpoint = f"http://bucket.test:{store.server_port}"
     store.before = lambda request: setattr(request, "close_connection", True)
-    nodes = [stage.enter_context(ResolvingNode(stage.program, stage.folder, name, FAST_FLAGS)) for name in ("n1", "n2")]
+    resolving = ["unshare", "--mount", "sh", "-c", 'mount --bind "$0" /etc/resolv.conf && exec "$@"', stage.folder / "resolv.conf"]
+    nodes = [stage.enter_context(Node(stage.program, stage.folder, name, FAST_FLAGS, wrapper=resolving)) for name in ("n1", "n2")]
     form_cluster(nodes)
     nodes[0].regent("witness", "start", *store.flags(PREFIX))
     is_awake.clear()

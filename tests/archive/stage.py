@@ -1,23 +1,19 @@
 """The nodes, buckets and commands of a scenario."""
 import contextlib
-import json
 import os
 import random
 import shutil
-import subprocess
 import time
 from typing import NamedTuple
 
 import certificates
-from regent_test import Failed, programs
-from regent_test.clients import Connection, text
-from regent_test.healing_nodes import PATIENCE_SECONDS, HealingNode, form_cluster, until
+from regent_test import programs
+from regent_test.checks import execute, refused, require, succeeded
+from regent_test.clusters import form_cluster
+from regent_test.nodes import FAST_FLAGS, Node
 from regent_test.runner import Workspace
-from spares import FAST_FLAGS
-from unvisited import require
 
 PREFIX = "sites/one"
-COMPARED = {"key": text("k/"), "range_end": text("k0")}
 START_OF_2026 = 1_767_225_600
 
 
@@ -62,95 +58,6 @@ class Directory:
 
     def delete(self, name):
         (self.folder / name).unlink()
-
-
-class State(NamedTuple):
-    revision: int
-    kvs: list
-
-
-class Node(HealingNode):
-    def call(self, method, **message):
-        """Repeats a request of the JSON API until it succeeds."""
-        with contextlib.closing(self.client()) as client:
-            def attempt():
-                self.require_running()
-                return client.post("/v3/" + method, message)
-            return until(attempt, f"{method} on {self.name}")
-
-    def put(self, key, value):
-        return int(self.call("kv/put", key=text(key), value=text(value))["header"]["revision"])
-
-    def state(self):
-        answer = self.call("kv/range", **COMPARED)
-        return State(int(answer["header"]["revision"]), answer.get("kvs", []))
-
-    def change(self, key):
-        self.put("k/" + key, self.name)
-        return self.state()
-
-    def page(self, path):
-        with contextlib.closing(Connection("127.0.0.1", self.metrics_port, PATIENCE_SECONDS)) as browser:
-            return browser.request("GET", path, headers={"Accept": "text/html"})[1].decode()
-
-    def status(self):
-        said = self.run("status", "--json")[1]
-        return json.loads(said) if said.startswith("{") else {}
-
-    def archive(self, holds=bool, what="an archive"):
-        """Waits until the status of the archive meets the condition, and returns it."""
-        def attempt():
-            self.require_running()
-            return (seen := self.status().get("archive")) and holds(seen) and seen
-        try:
-            return until(attempt, what, pause=0.5)
-        except Failed as failure:
-            raise Failed(f"{failure}: {self.status().get('archive')}\nsee {self.log}") from None
-
-    def archived(self, state):
-        """Returns the state once it can be restored."""
-        self.archive(lambda seen: seen["restorable_revision"] >= state.revision, f"revision {state.revision} in the archive")
-        return state
-
-    def archive_hourly(self) -> None:
-        """Returns when the setting itself is archived, so that its restore point covers no later write."""
-        before = self.archive(lambda seen: seen["age_seconds"] == 0, "all changes in the archive")["newest_mark"]
-        self.regent("set", "archive-interval=1h")
-        self.archive(lambda seen: seen["restorable_mark"] > before, "the setting in the archive")
-
-    def outgrow_base(self):
-        """Writes so much log, beside the compared keys, that a new base follows."""
-        for _ in range(18):
-            self.put("ballast", os.urandom(1 << 20))
-        self.put("ballast", "")
-
-    def etcdctl(self, *words):
-        return execute(programs.tool("etcdctl"), "--endpoints=" + self.client_url, f"--command-timeout={PATIENCE_SECONDS}s", *words)
-
-
-def execute(*command, **how):
-    """Returns the exit code and what the command printed."""
-    done = subprocess.run(command, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
-                          timeout=2 * PATIENCE_SECONDS, check=False, **how)
-    return done.returncode, done.stdout
-
-
-def succeeded(result):
-    require(result[0] == 0, f"a command exits with {result[0]}: {result[1]}")
-    return result[1]
-
-
-def refused(result, *words):
-    code, said = result
-    require(code == 1 and all(word in said for word in words), f"a command must fail with {words}; it exits with {code}: {said}")
-    return said
-
-
-def leader_of(nodes):
-    def leads(node):
-        with contextlib.closing(node.client()) as client:
-            return (seen := client.status()) and seen.get("leader") == seen["header"]["member_id"]
-    return until(lambda: next(filter(leads, nodes), None), "a leader")
 
 
 def require_equal(found, expected, what):
@@ -198,12 +105,9 @@ class Stage(Workspace):
     @contextlib.contextmanager
     def restored(self, *target, source=None):
         """Yields a running node with the restored data."""
-        with Node(self.program, self.folder, "restored") as node:
-            peer = f"http://127.0.0.1:{node.peer_port}"
-            flags = [f"--data-dir={node.data}", f"--initial-cluster=default={peer}", f"--initial-advertise-peer-urls={peer}"]
-            node.restore_said = succeeded(self.run("restore", source or self.site, *target, *flags))
-            node.spawn([self.program, *flags, f"--listen-peer-urls={peer}", f"--listen-client-urls={node.client_url}",
-                        f"--advertise-client-urls={node.client_url}"])
+        with Node(self.program, self.folder, "restored", healing=False) as node:
+            node.restore_said = succeeded(self.run("restore", source or self.site, *target, *node.identity()))
+            node.start()
             yield node
         shutil.rmtree(node.data)
 

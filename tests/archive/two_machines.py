@@ -7,10 +7,11 @@ import signal
 from pathlib import Path
 
 from mock_bucket import MockBucket, Refusal
-from regent_test.healing_nodes import PATIENCE_SECONDS, until
+from regent_test.checks import PATIENCE_SECONDS, refused, require, succeeded, until
+from regent_test.clusters import leader_of
+from regent_test.nodes import Node
 from regent_test.object_stores import MinIO, SeaweedFS
-from stage import PREFIX, Node, leader_of, refused, succeeded
-from unvisited import require
+from stage import PREFIX
 
 
 def await_pair(nodes):

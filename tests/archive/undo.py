@@ -7,10 +7,9 @@ import time
 
 from canaries import must_fail
 from regent_test import processes
+from regent_test.checks import PATIENCE_SECONDS, execute, refused, require, succeeded, until
 from regent_test.clients import text
-from regent_test.healing_nodes import PATIENCE_SECONDS, until
-from stage import COMPARED, execute, refused, succeeded
-from unvisited import require
+from regent_test.nodes import COMPARED
 
 SHOP = "/registry/namespaces/shop"
 ACTIVE, TERMINATING = '{"metadata": {}}', '{"metadata": {"deletionTimestamp": "2026-01-02T03:04:05Z"}}'

@@ -11,12 +11,10 @@ import time
 from canaries import must_fail
 from kubernetes import TOKEN, ApiServer
 from regent_test import Failed, processes, programs
+from regent_test.checks import refused, require, succeeded, until
 from regent_test.clients import text
-from regent_test.healing_nodes import until
 from regent_test.ports import free_ports
-from stage import refused, succeeded
 from undo import Running, archiving, expect_words, restart, undo_without_check, way_back
-from unvisited import require
 
 RUNS = 20
 UNCHECKED = "--skip-restart-check"  # so that the controllers which have seen the deletion also race with the undo

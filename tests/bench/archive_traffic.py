@@ -10,7 +10,7 @@ import network
 from apiserver import TOKEN, ApiServer
 from archiving import Archiving, certificates_for
 from regent_test import ROOT, Failed, processes
-from regent_test.healing_nodes import until
+from regent_test.checks import until
 from regent_test.object_stores import MinIO, install
 from servers import regent_binary
 

@@ -17,7 +17,7 @@ from pathlib import Path
 from apiserver import CLIENTS, TOKEN, ApiServer
 from metrics import lower, path
 from regent_test import ROOT, Failed, processes, programs
-from regent_test.healing_nodes import until
+from regent_test.checks import until
 from rows import Group, Row
 from session import program_path
 

@@ -11,7 +11,7 @@ import subprocess
 
 from metrics import cpu, latency
 from regent_test import Failed, processes
-from regent_test.healing_nodes import until
+from regent_test.checks import until
 from regent_test.ports import free_ports
 from rows import Group, Row
 from servers import Running, RunningCluster

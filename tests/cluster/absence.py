@@ -7,7 +7,8 @@ import subprocess
 from pathlib import Path
 
 from checked_files import read_checked
-from unvisited import FAST, data_of, id_of, require, status_of, unvisited
+from regent_test.checks import require
+from unvisited import FAST, data_of, id_of, status_of, unvisited
 
 MEMBERS_MAX = 15
 SILENT_SECONDS = 5  # 10 election timeouts

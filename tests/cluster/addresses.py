@@ -3,7 +3,8 @@ import socket
 import time
 
 from network import ip
-from unvisited import require, unvisited
+from regent_test.checks import require
+from unvisited import unvisited
 
 
 def move(machine, address):

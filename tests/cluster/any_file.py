@@ -14,9 +14,10 @@ from canaries import must_fail
 from damage import BLOBS, LOG, MEMBER_FILES, TABLES, age_repairs, aside, cut, damage, delete, flip, repaired_at, zero
 from load import Load
 from regent_test import Failed
+from regent_test.checks import require
 from regent_test.clients import text
 from scrub import CHANGING_FILES, CONSTANT_FILES, SCRUB, await_scrub, content_of, is_sound
-from unvisited import data_of, id_of, require, unvisited
+from unvisited import data_of, id_of, unvisited
 
 NONE, COPY, NEW_ID = "no repair", "a copied store", "a new ID"
 # The files of a kind are damaged together; none of them is the source for another one's repair. The second element is

@@ -9,7 +9,8 @@ import time
 
 from canaries import must_fail
 from damage import aside
-from unvisited import alarms_of, data_of, id_of, log_of, metric_of, require, status_of, unvisited
+from regent_test.checks import require
+from unvisited import alarms_of, data_of, id_of, log_of, metric_of, status_of, unvisited
 from watches import Watcher
 
 DEFAULT_TIMEOUTS = "ETCD_ELECTION_TIMEOUT=1000\nETCD_HEARTBEAT_INTERVAL=100\n"

@@ -6,9 +6,10 @@ import threading
 import time
 
 from half_broken import USUAL_TIMEOUTS
+from regent_test.checks import require
 from regent_test.clients import text
 from time_limits import allowed
-from unvisited import id_of, require, status_of, unvisited
+from unvisited import id_of, status_of, unvisited
 
 AVAILABLE_SECONDS_MAX = 20
 AVAILABLE_WITH_SPARE_SECONDS_MAX = 40

@@ -86,7 +86,7 @@ def load_check(cluster, options):
         with Load(cluster) as abandoned:
             abandoned.await_served()
             for member in cluster.members:
-                member.end()
+                member.stop()
             abandoned.stopping.set()  # saves the wait for the deadline
     must_fail(without_members, "have not resumed")
     must_fail(load.check, "no member runs")
@@ -118,7 +118,7 @@ def watch_check(cluster, options):
             while not until(watching) and time.monotonic() < end:
                 time.sleep(0.1)
     watch(lambda watching: watching.readings >= 10, 8)  # there are none until the members are ready
-    cluster.members[0].end()
+    cluster.members[0].stop()
     must_fail(lambda: watch(lambda watching: watching.worse, 5), "do not show a highly available cluster. m")
     return "1 planted error detected"
 

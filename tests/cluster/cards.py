@@ -6,9 +6,10 @@ from pathlib import Path
 from addresses import await_addresses, lan, listen, move, reboot_with, senders
 from machines import target_in
 from network import NOBODY, ip
+from regent_test.checks import require
 from spares import rows_of
 from time_limits import allowed
-from unvisited import FAST, log_of, require, status_of, unvisited
+from unvisited import FAST, log_of, status_of, unvisited
 
 DEFAULT_TIMING = "ETCD_ELECTION_TIMEOUT=1000\nETCD_HEARTBEAT_INTERVAL=100\n"
 

@@ -6,8 +6,9 @@ import shutil
 
 from canaries import must_fail
 from damage import BLOBS, TABLES, age_repairs, aside, damage, delete, empty, flip, repaired_at
+from regent_test.checks import require
 from regent_test.clients import text
-from unvisited import id_of, log_of, metric_of, require, row_of, status_of, unvisited
+from unvisited import id_of, log_of, metric_of, row_of, status_of, unvisited
 
 LARGE = random.Random(1).randbytes(20_000).hex()  # goes to a blob file
 STORE = "member/store-0*"

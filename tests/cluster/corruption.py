@@ -1,12 +1,14 @@
 """Changes a value in the store of a stopped member, as a failing disk or a bug could. The cluster must find that out."""
 import json
 import os
+import signal
 import subprocess
 import time
 
 from membership import etcdctl, id_of, other_second, settled
-from members import Cluster
 from regent_test import ROOT, Failed
+from regent_test.clusters import Cluster
+from regent_test.nodes import EXISTING
 
 KEY, VALUE, CHANGED = "color", "green as stored", "green as damage"
 CORRUPT = 2  # the alarm's number in etcd's API
@@ -16,7 +18,7 @@ DIFFERENT = "found data inconsistency with peers"
 
 def change_value(member, options):
     """Replaces VALUE by CHANGED, which has the same length."""
-    data = os.path.join(member.folder, "data")
+    data = member.data
     if options.server == "regent":
         tool = os.path.join(ROOT, "build/release/tests/corrupt/change_value")
         done = subprocess.run([tool, data, KEY, CHANGED], capture_output=True, text=True, check=False)
@@ -40,7 +42,7 @@ def alarms(members):
 def expect_no_start(member):
     """With the feature gate InitialCorruptCheck, the changed member must not serve clients."""
     begun = len(member.logged())
-    member.start(flags=["--feature-gates=InitialCorruptCheck=true"])
+    member.start("--feature-gates=InitialCorruptCheck=true")
     try:
         code = member.process.wait(ALARM_PATIENCE)
     except subprocess.TimeoutExpired:
@@ -64,12 +66,12 @@ def await_alarm(members, identifier):
 def replace(cluster, victim, identifier):
     """Removes the member and adds it again with an empty data directory."""
     others = [member for member in cluster.members if member is not victim]
-    victim.end("SIGKILL")
+    victim.stop()
     victim.wipe()
     settled(lambda: etcdctl(others, "member", "remove", identifier))
     other_second()
     settled(lambda: etcdctl(others, "member", "add", victim.name, "--peer-urls=" + victim.peer_url))
-    victim.start(state="existing")
+    victim.start(EXISTING)
     cluster.await_serving([victim])
 
 
@@ -83,7 +85,7 @@ def different_data(options):
         if victim.client().put(KEY, VALUE) is None:
             raise Failed("a put fails")
         identifier = id_of(others, victim.name)
-        victim.end("SIGTERM")
+        victim.stop(signal.SIGTERM)
         change_value(victim, options)
         expect_no_start(victim)
         victim.start()

@@ -8,10 +8,10 @@ from pathlib import Path
 from grpc_frames import PUT, SETTINGS, WATCH, GrpcConnection, field, framed
 from heavy_clients import SmallMachines, fresh_folder, metric, script, start_with
 from regent_test import Failed
+from regent_test.checks import require, until
 from regent_test.clients import fetch, text
-from regent_test.healing_nodes import HealingNode, until
+from regent_test.nodes import Node
 from regent_test.ports import free_ports
-from unvisited import require
 
 SMALL_PUT = framed(field(1, b"key"))
 GRANT = "/etcdserverpb.Lease/LeaseGrant"
@@ -157,7 +157,7 @@ def leaked_descriptors(options):
     allow_descriptors()
     folder = fresh_folder(options, "leaked_descriptors")
     with contextlib.ExitStack() as stack:
-        node = stack.enter_context(HealingNode(options.binary, folder, "n1"))
+        node = stack.enter_context(Node(options.binary, folder, "n1"))
         start_with(node, script(Path(folder, "limited"), f'ulimit -n 1024\nexec "{options.binary}" "$@"'))
         node.settle()
         token = node.token()
@@ -168,7 +168,7 @@ def leaked_descriptors(options):
         for _ in range(200):  # they never send a byte
             stack.enter_context(socket.create_connection(("127.0.0.1", node.client_port)))
         require_probes(node)
-        peer = stack.enter_context(HealingNode(options.binary, folder, "n2"))
+        peer = stack.enter_context(Node(options.binary, folder, "n2"))
         peer.start("--join=" + token)
         peer.settle()
         require(peer.client().put("key", "value"), "a node that has joined does not serve")

@@ -4,7 +4,8 @@ import time
 from pathlib import Path
 
 from checked_files import read_checked, write_checked
-from unvisited import data_of, require
+from regent_test.checks import require
+from unvisited import data_of
 
 MEMBER_FILES = ["membership-1", "../regent-member/membership-2"]
 LOG, TABLES, BLOBS = "member/wal/0*", "member/store-*/*.sst", "member/store-*/*.blob"

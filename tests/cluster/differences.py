@@ -5,7 +5,8 @@ import subprocess
 from back_in_time import confirm_incident
 from corruption import CHANGED, KEY, VALUE
 from regent_test import ROOT
-from unvisited import alarms_of, data_of, id_of, require, status_of, unvisited
+from regent_test.checks import require
+from unvisited import alarms_of, data_of, id_of, status_of, unvisited
 
 
 def change_value(site, machine):

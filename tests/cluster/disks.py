@@ -8,10 +8,10 @@ import time
 
 from healing import BETWEEN, choose_victim
 from load import Load
-from members import Cluster
 from membership import etcdctl, id_of
-from operators import await_status, regent, run, spread, status, voters
+from operators import await_status, spread, status, voters
 from regent_test import ROOT, Failed
+from regent_test.clusters import Cluster
 from regent_test.mounts import tmpfs
 from regent_test.tracing import traced
 from time_limits import allowed
@@ -24,15 +24,15 @@ HUNG_STOP_SECONDS_MAX = 10  # while the disk for the backups does not respond
 def small_disk(cluster, victim, megabytes):
     """Moves the member's data to a small disk of its own. Yields the path of a file on that disk that can be used to
     fill it."""
-    disk = victim.folder + "/data"
-    victim.end("SIGTERM")
-    os.rename(disk, victim.folder + "/before")
+    disk = victim.data
+    victim.stop(signal.SIGTERM)
+    os.rename(disk, f"{victim.data}-before")
     with tmpfs(disk, f"{megabytes}m"):
-        subprocess.run(["cp", "-a", victim.folder + "/before/.", disk], check=True)
+        subprocess.run(["cp", "-a", f"{victim.data}-before/.", disk], check=True)
         victim.start()
         cluster.await_serving([victim])
         yield disk + "/ballast"
-        victim.end("SIGTERM")
+        victim.stop(signal.SIGTERM)
 
 
 def fill(path):
@@ -144,7 +144,7 @@ def throttled_disk_of_a_voter(cluster, options):
         time.sleep(120)
         seen = status(observer)
         if len(seen["changes"]) != before + 1 or victim.name in voters(seen):
-            raise Failed(f"there must be one change of the voters:\n{run(observer, 'status')[1]}\n{seen['changes']}")
+            raise Failed(f"there must be one change of the voters:\n{observer.run('status')[1]}\n{seen['changes']}")
     return f"the vote moved after {moved:.0f} s: {seen['changes'][0]['why']}; {load}"
 
 
@@ -176,9 +176,9 @@ def hung_backup_disk(options):
             member = cluster.members[0]
             client = member.client()
             client.put("key", "value")
-            regent(member, "backup")
+            member.regent("backup")
             disk.send_signal(signal.SIGSTOP)
-            with subprocess.Popen([member.binary, "backup", f"--data-dir={member.folder}/data"], stdout=subprocess.PIPE, stderr=subprocess.STDOUT) as pending:
+            with subprocess.Popen([member.program, "backup", f"--data-dir={member.data}"], stdout=subprocess.PIPE, stderr=subprocess.STDOUT) as pending:
                 for number in range(100):
                     if client.put(f"meanwhile/{number}", "value") is None:
                         raise Failed(f"no write while the disk for the backups hangs: {client.error}")
@@ -186,12 +186,12 @@ def hung_backup_disk(options):
                 if pending.poll() is not None:
                     raise Failed(f"the disk hangs, and the backup has ended: {pending.stdout.read()}")
                 begun = time.monotonic()
-                member.end("SIGTERM", patience=allowed(2 * HUNG_STOP_SECONDS_MAX))
+                member.stop(signal.SIGTERM, patience=allowed(2 * HUNG_STOP_SECONDS_MAX))
                 took = time.monotonic() - begun
             if took > allowed(HUNG_STOP_SECONDS_MAX):
                 raise Failed(f"the member stopped after {took:.1f} s")
             disk.send_signal(signal.SIGCONT)
             member.start()
             cluster.await_serving()
-            regent(member, "backup")
+            member.regent("backup")
     return f"100 writes meanwhile; stopped within {took:.1f} s"

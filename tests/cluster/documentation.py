@@ -6,8 +6,8 @@ import subprocess
 import time
 from pathlib import Path
 
-from members import binary_of
 from regent_test import ROOT, Failed, processes, programs
+from regent_test.programs import binary_of
 from time_limits import allowed
 
 PAGE = "docs/deploy/static-cluster.md"

@@ -7,9 +7,10 @@ import threading
 from canaries import must_fail
 from kubernetes import ApiServer
 from machines import SOCKET
+from regent_test.checks import require
 from space import QUOTA, compact
 from spares import join_all
-from unvisited import alarms_of, metric_of, page_of, require, status_of, unvisited
+from unvisited import alarms_of, metric_of, page_of, status_of, unvisited
 
 CORE = "/api/v1/namespaces/default"
 LEASES = "/apis/coordination.k8s.io/v1/namespaces/default/leases"

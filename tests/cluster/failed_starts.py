@@ -12,13 +12,16 @@ from pathlib import Path
 from absence import await_in_sync, install
 from damage import MEMBER_FILES, TABLES, aside, damage, delete
 from kept_data import etcdctl
-from members import PATIENCE, Cluster, binary_of
 from progress import WAITING_PAGE, await_progress, await_progress_of_start, copy_seen_by
 from regent_test import ROOT
+from regent_test.checks import require
+from regent_test.clusters import PATIENCE, Cluster
 from regent_test.mounts import tmpfs
+from regent_test.nodes import EXISTING
+from regent_test.programs import binary_of
 from spares import copies_of, rows_of
 from time_limits import allowed
-from unvisited import FAST, data_of, id_of, log_of, require, status_of, unvisited
+from unvisited import FAST, data_of, id_of, log_of, status_of, unvisited
 
 VALUE_BYTES, DATA_BYTES = 500_000, 12_000_000
 OVERHEAD_MAX = 1.4  # packet headers, Raft, and what a restart fetches again
@@ -29,19 +32,19 @@ def failed_first_join(options):
     folder = os.path.join(ROOT, "out/cluster", options.server, "failed_first_join")
     with Cluster(options.binary, folder, 1) as cluster:
         first, joiner = cluster.members[0], cluster.add_member()
-        data, log = Path(joiner.folder, "data"), Path(joiner.folder, "log")
+        data, log = joiner.data, Path(f"{joiner.data}-log")
         for flags in [], [f"--wal-dir={log}", "--peer-auto-tls"]:
-            joiner.start(state="existing", flags=flags)
+            joiner.start(EXISTING, *flags)
             require(joiner.process.wait(PATIENCE) == 1, "the join does not fail")
             left = [*data.glob("*"), *log.glob("*")]
             require(not left, f"the failed join has left {left}")
             joiner.await_log("member count is unequal")
         with Cluster(binary_of("etcd"), folder + "/etcd", 1) as etcd:
-            joiner.start(state="existing", initial=f"m1={etcd.members[0].peer_url},m2={joiner.peer_url}")
+            joiner.start(EXISTING, f"--initial-cluster=m1={etcd.members[0].peer_url},m2={joiner.peer_url}")
             joiner.await_log("Regent and etcd cannot be members of one cluster")
             require(joiner.process.wait(PATIENCE) == 1 and not any(data.iterdir()), "the join of an etcd has left files")
         require(first.client().post("/v3/cluster/member/add", {"peerURLs": [joiner.peer_url], "isLearner": True}), "member add fails")
-        joiner.start(state="existing")
+        joiner.start(EXISTING)
         joiner.await_log("ready to serve client requests")
         cluster_ids = {member.client().status()["header"]["cluster_id"] for member in cluster.members}
         require(len(cluster_ids) == 1, "the node has begun a cluster of its own")

@@ -12,8 +12,9 @@ import time
 
 from load import Load
 from membership import etcdctl, id_of
-from members import Cluster, binary_of
 from regent_test import ROOT, Failed
+from regent_test.clusters import Cluster
+from regent_test.programs import binary_of
 from time_limits import allowed
 
 MOVES = 10
@@ -60,7 +61,7 @@ def kill_leaders(cluster, count):
         for _ in range(count):
             victim = cluster.leader()
             moment = time.monotonic()
-            victim.end("SIGKILL")
+            victim.stop()
             load.await_write_after(time.monotonic())
             time.sleep(1.5)
             gaps.append(load.gap_around(moment) * 1000)

@@ -13,13 +13,14 @@ from disks import throttled_disk
 from grpc_frames import PUT, WATCH, GrpcConnection, field, framed
 from heavy_clients import SmallMachines, fresh_folder, metric
 from kubernetes import ApiServer, Objects
+from regent_test.checks import require, until
 from regent_test.clients import text
-from regent_test.healing_nodes import HealingNode, form_cluster, until
+from regent_test.clusters import form_cluster
+from regent_test.nodes import Node
 from regent_test.ports import free_ports
 from regent_test.threads import beside
 from time_limits import allowed
 from unnoticed import LEASE, POWER_LOSSES, Clients
-from unvisited import require
 
 CALL_SECONDS_MAX = 2
 RANGE, TXN = "/etcdserverpb.KV/Range", "/etcdserverpb.KV/Txn"
@@ -28,7 +29,7 @@ RANGE, TXN = "/etcdserverpb.KV/Range", "/etcdserverpb.KV/Txn"
 def form_site(stack, options, scenario, standbys, flags=()):
     """Returns the members, and the spare."""
     folder = fresh_folder(options, scenario)
-    *members, spare = nodes = [stack.enter_context(HealingNode(options.binary, folder, f"n{number + 1}", flags)) for number in range(4 + standbys)]
+    *members, spare = nodes = [stack.enter_context(Node(options.binary, folder, f"n{number + 1}", flags)) for number in range(4 + standbys)]
     form_cluster(members[:3])
     members[0].regent("set", f"standbys={standbys}")
     for node in nodes[3:]:

@@ -10,9 +10,9 @@ from heavy_clients import fresh_folder
 from late_disks import await_whole, take_disk, write_keys
 from prepared import found, prepare, reinstall
 from regent_test import ROOT
-from regent_test.healing_nodes import HealingNode, until
-from spares import FAST_FLAGS
-from unvisited import FAST, id_of, require, unvisited
+from regent_test.checks import require, until
+from regent_test.nodes import FAST_FLAGS, Node
+from unvisited import FAST, id_of, unvisited
 
 
 def settings_of(machine):
@@ -29,7 +29,7 @@ def late_disks_without_systemd(options):
     """The cluster is created with the flag of the shipped static pod. Its nodes then start without that flag and without their disks."""
     folder = fresh_folder(options, "late_disks_without_systemd")
     with contextlib.ExitStack() as stack:
-        nodes = [stack.enter_context(HealingNode(options.binary, folder, f"n{number}", (*FAST_FLAGS, f"--join=@{folder}/file")))
+        nodes = [stack.enter_context(Node(options.binary, folder, f"n{number}", (*FAST_FLAGS, f"--join=@{folder}/file")))
                  for number in range(1, 4)]
         listed = ",".join(f"127.0.0.1:{node.peer_port}" for node in nodes)
         (folder / "file").write_text(subprocess.check_output([options.binary, "prepare", "shop-17", "--nodes", listed], text=True), encoding="ascii")

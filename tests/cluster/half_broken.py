@@ -12,11 +12,13 @@ from forwarding import answering, await_whole
 from grpc_frames import PUT, GrpcConnection, field, framed
 from heavy_clients import fresh_folder, metric
 from network import ip
+from regent_test.checks import require, until
 from regent_test.clients import fetch, text
-from regent_test.healing_nodes import HealingNode, form_cluster, until
+from regent_test.clusters import form_cluster
+from regent_test.nodes import Node
 from regent_test.tracing import traced
 from time_limits import allowed
-from unvisited import id_of, page_of, require, status_of, unvisited
+from unvisited import id_of, page_of, status_of, unvisited
 
 USUAL_TIMEOUTS = "ETCD_ELECTION_TIMEOUT=1000\nETCD_HEARTBEAT_INTERVAL=100\n"
 LARGE = bytes(5000)
@@ -25,7 +27,7 @@ LARGE = bytes(5000)
 def form(stack, options, scenario, size=3, flags=()):
     """Returns the leader, and the others."""
     folder = fresh_folder(options, scenario)
-    nodes = [stack.enter_context(HealingNode(options.binary, folder, f"n{number + 1}", flags)) for number in range(size)]
+    nodes = [stack.enter_context(Node(options.binary, folder, f"n{number + 1}", flags)) for number in range(size)]
     form_cluster(nodes)
     await_whole(nodes)
     leader = leader_of(nodes)
@@ -196,7 +198,7 @@ def lease_in_a_backup(options):
     """It may have been renewed after the backup."""
     folder = fresh_folder(options, "lease_in_a_backup")
     (folder / "backups").mkdir()
-    with HealingNode(options.binary, folder, "n1") as node:
+    with Node(options.binary, folder, "n1") as node:
         node.start(f"--backup-dir={folder}/backups")
         node.settle()
         require(node.client().post("/v3/lease/grant", {"ID": 1, "TTL": 61}), "no lease was granted")

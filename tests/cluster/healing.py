@@ -7,8 +7,9 @@ import time
 from failover import Probe
 from load import Load
 from membership import etcdctl, settled
-from operators import (await_ready, await_status, leader_name, regent, run, spread, standbys, status, voters)
+from operators import await_ready, await_status, leader_name, spread, standbys, status, voters
 from regent_test import Failed
+from regent_test.nodes import EXISTING
 from time_limits import allowed, enforced
 
 BETWEEN = 0.04  # seconds between two requests of a client, so that the load does not occupy the machine
@@ -79,7 +80,7 @@ def lost_voters(cluster, options):
             for leads in (False, True):
                 victim = choose_victim(cluster, leads)
                 victims.append(victim)
-                seconds, pause = lose(cluster, load, victims, victim.end)
+                seconds, pause = lose(cluster, load, victims, victim.stop)
                 healed.append(seconds)
                 pauses[leads].append(pause)
             for victim in victims:
@@ -122,17 +123,17 @@ def healing_off(cluster, options):
         joiner = cluster.add_member()
         others = cluster.members[:-1]
         settled(lambda: etcdctl(others, "member", "add", joiner.name, "--learner", "--peer-urls=" + joiner.peer_url))
-        joiner.start(state="existing")
+        joiner.start(EXISTING)
         observer, victim = others[0], others[-1]
         before = voters(await_status(observer, lambda seen: joiner.name in standbys(seen), f"{joiner.name} as a ready standby", 30))
-        victim.end()
+        victim.stop()
         advised = await_status(observer, lambda seen: seen["next"]["voters"], "what it would change", 20)
         time.sleep(5)
         seen = status(observer)
         if voters(seen) != before or advised["next"]["blocked_by"] != "healing is off" or seen["changes"]:
-            raise Failed(f"healing is off, and the status is\n{run(observer, 'status')[1]}")
+            raise Failed(f"healing is off, and the status is\n{observer.run('status')[1]}")
         begun = time.monotonic()
-        regent(observer, "set", "healing=on")
+        observer.regent("set", "healing=on")
         await_status(observer, lambda seen: joiner.name in voters(seen) and victim.name not in voters(seen) and seen["highly_available"],
                      f"{joiner.name} in the place of {victim.name}", 10)
     return f"\"{advised['next']['why']}\" {time.monotonic() - begun:.1f} s after healing=on"
@@ -152,12 +153,12 @@ def restless_member(cluster, options):
     with Load(cluster, BETWEEN) as load:
         begun = time.monotonic()
         while time.monotonic() < begun + 20 * 60:
-            restless.end()
+            restless.stop()
             time.sleep(15)
             restless.start()
             time.sleep(15)
             if not status(observer)["quorum"]:
-                raise Failed(f"the quorum is lost:\n{run(observer, 'status')[1]}")
+                raise Failed(f"the quorum is lost:\n{observer.run('status')[1]}")
         pause = load.gap_around(begun, seconds=20 * 60)
     seen = status(observer)
     changes = changes_within(seen, 600)

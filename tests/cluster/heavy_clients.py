@@ -13,10 +13,9 @@ from grpc_frames import PATIENCE_SECONDS, PUT, GrpcConnection, field, framed
 from names import replaced
 from regent_test import ROOT, Failed
 from regent_test.cgroup import MemoryCgroup
+from regent_test.checks import require, until
 from regent_test.clients import fetch, text
-from regent_test.healing_nodes import HealingNode, until
-from spares import FAST_FLAGS
-from unvisited import require
+from regent_test.nodes import FAST_FLAGS, Node
 
 LIMIT_BYTES = 128 << 20
 CLIENTS = 200
@@ -70,7 +69,7 @@ class SmallMachines:
 
     def __init__(self, stack, options, scenario, voters, spares=0):
         folder = fresh_folder(options, scenario)
-        self.nodes = [stack.enter_context(HealingNode(options.binary, folder, f"n{number + 1}")) for number in range(voters + spares)]
+        self.nodes = [stack.enter_context(Node(options.binary, folder, f"n{number + 1}")) for number in range(voters + spares)]
         self.groups = {node: stack.enter_context(MemoryCgroup(LIMIT_BYTES)) for node in self.nodes}
         self.peaks = {}
         first, *others = self.nodes
@@ -227,7 +226,7 @@ def spare_resolves_with_nss(options):
     subprocess.run(["cc", "-shared", "-fPIC", "-x", "c", "-", "-o", folder / "libnss_regenttest.so.2"], input=NSS_MODULE, text=True, check=True)
     program = script(folder / "with-module", f'LD_LIBRARY_PATH="{folder}" exec "{options.binary}" "$@"')
     with replaced("/etc/nsswitch.conf", "hosts: files regenttest\n", folder), replaced("/etc/resolv.conf", "nameserver 127.0.0.1\n", folder), \
-            HealingNode(program, folder, "n1", FAST_FLAGS) as member, HealingNode(program, folder, "n2", FAST_FLAGS) as spare:
+            Node(program, folder, "n1", FAST_FLAGS) as member, Node(program, folder, "n2", FAST_FLAGS) as spare:
         member.start(f"--initial-advertise-peer-urls=https://member.test:{member.peer_port}")
         member.settle()
         member.regent("set", "voters=1")
@@ -249,7 +248,7 @@ def throttled_neighbour(options):
         raise Failed("this test needs a kernel with pressure stall information")
     inside = script(folder / "inside", f'mount --bind "{folder}/pressure" /proc/pressure\nmount --bind "{folder}/stat" /proc/stat\n'
                                        f'mount -t tmpfs tmpfs /sys/fs/cgroup\nexec "{options.binary}" "$@"')
-    with HealingNode(options.binary, folder, "n1") as node:
+    with Node(options.binary, folder, "n1") as node:
         start_with(node, script(folder / "launcher", f'exec unshare --mount "{inside}" "$@"'))
         said = until(lambda: "I/O 7%" in (said := node.run("status", "n1")[1]) and said, "the pressure in the status")
         require("CPU 0%" in said, f"an idle machine is under pressure:\n{said}")

@@ -5,14 +5,14 @@ import http
 import json
 import os
 import shutil
+import signal
 import time
-from pathlib import Path
 
-from members import Cluster
 from regent_test import ROOT, Failed
 from regent_test.cgroup import MemoryCgroup
+from regent_test.checks import require
 from regent_test.clients import NO_ANSWER, Connection, fetch, text
-from unvisited import require
+from regent_test.clusters import Cluster
 
 PATIENCE = 300
 MEMORY_BYTES = 128 << 20
@@ -41,7 +41,7 @@ def attempt(member, method, token="", **message):
 
 def call(member, method, token="", **message):
     answer = attempt(member, method, token, **message)
-    require("error" not in answer, f"{method} fails on {member.name}: {answer.get('error')}; see {member.folder}/server.log")
+    require("error" not in answer, f"{method} fails on {member.name}: {answer.get('error')}; see {member.log}")
     return answer
 
 
@@ -86,8 +86,8 @@ class LeasedKeys:
             self.member = self.cluster.members[0]
             call(self.member, "lease/grant", ID=LEASE, TTL=100_000)
             fill(self.member, keys, key_bytes, LEASE)
-            self.member.end("SIGTERM")
-        self.data, self.original = Path(self.member.folder, "data"), Path(self.member.folder, "original")
+            self.member.stop(signal.SIGTERM)
+        self.data, self.original = self.member.data, self.cluster.folder / "original"
         self.data.rename(self.original)
 
     @contextlib.contextmanager
@@ -96,7 +96,7 @@ class LeasedKeys:
         shutil.rmtree(self.data, ignore_errors=True)
         shutil.copytree(self.original, self.data)
         with MemoryCgroup(MEMORY_BYTES) as group:
-            self.member.binary = group.launcher(self.cluster.binary, self.member.folder)
+            self.member.program = group.launcher(self.cluster.program, self.cluster.folder)
             try:
                 with self.cluster:
                     yield self.member
@@ -115,7 +115,7 @@ def large_revoke(options):
         tables = set(store.data.rglob("*.sst"))
         revoke = pool.submit(attempt, member, "lease/revoke", ID=LEASE)
         wait(store.cluster, lambda: len(set(store.data.rglob("*.sst")) - tables) > 2 or revoke.done(), "a flush during the revoke")
-        member.end()
+        member.stop()
         member.start()
         store.await_deletion()
         # A link that is left over, or a key that has lost its link, would show now.
@@ -166,7 +166,7 @@ def large_expiry(options):
     cluster = Cluster(options.binary, folder, 1, FLAGS)
     member = cluster.members[0]
     with MemoryCgroup(MEMORY_BYTES) as group, concurrent.futures.ThreadPoolExecutor(1) as pool:
-        member.binary = group.launcher(options.binary, folder)
+        member.program = group.launcher(options.binary, folder)
         with cluster:
             call(member, "lease/grant", ID=LEASE, TTL=10)
             filled = pool.submit(fill, member, keys, 400, LEASE)
@@ -186,12 +186,12 @@ def many_small_results(options):
     # The nested transaction sends this read through the log.
     read = [{"request_txn": {"success": [{"request_range": {"key": text("k")}}]}}]
     with MemoryCgroup(MEMORY_BYTES) as group, concurrent.futures.ThreadPoolExecutor(clients) as pool:
-        member.binary = group.launcher(options.binary, folder)
+        member.program = group.launcher(options.binary, folder)
         with cluster:
             call(member, "kv/put", key=text("k"), value=text("x" * 30_000))
             for done in pool.map(lambda _: call(member, "kv/txn", success=read)["succeeded"], range(entries)):
                 require(done, "a transaction without compares has failed")
-            member.end()
+            member.stop()
             member.start()
             wait(cluster, lambda: count_keys(member) == 1, "the end of the replay")
         require(not group.killed(), "the kernel has killed the member for lack of memory")
@@ -259,7 +259,7 @@ def long_apply(options):
             require(log_runs_beside_apply(cluster, compares), f"with {size} members, the log waits for the apply loop")
             call(leader, "kv/txn", compare=compares)
             for member in cluster.members:
-                require("has not responded" not in Path(member.folder, "server.log").read_text(encoding="utf-8"),
+                require("has not responded" not in member.log.read_text(encoding="utf-8"),
                         f"{member.name} takes its disk for hung")
                 require(member.client().status()["raftTerm"] == term, f"{member.name} has seen an election")
     return "the log and the leader went on"

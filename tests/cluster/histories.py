@@ -10,10 +10,11 @@ from copies import LARGE
 from damage import BLOBS, damage, flip
 from machines import SOCKET, target_in
 from regent_test import ROOT, programs
+from regent_test.checks import require
 from regent_test.clients import text
 from scrub import SCRUB, count_starts
 from spares import copies_of, join_all, rows_of
-from unvisited import data_of, id_of, metric_of, require, status_of, unvisited
+from unvisited import data_of, id_of, metric_of, status_of, unvisited
 
 ELECTION_SECONDS = 4  # enough for several elections
 REMEMBERED_SECONDS = 6  # a node writes its files every two seconds, and the disk may be slow

@@ -13,14 +13,14 @@ from absence import install
 from copies import LARGE
 from damage import BLOBS, LOG, damage, flip
 from machines import SocketClient
-from members import Cluster
 from membership import Refused, etcdctl, expect_error, member_list
 from regent_test import ROOT
+from regent_test.checks import require, until
 from regent_test.clients import NO_ANSWER, Client, fetch, plain, text
-from regent_test.healing_nodes import HealingNode, until
+from regent_test.clusters import Cluster
+from regent_test.nodes import EXISTING, FAST_FLAGS, Node
 from scrub import SCRUB, count_starts
-from spares import FAST_FLAGS
-from unvisited import metric_of, require, status_of, unvisited
+from unvisited import metric_of, status_of, unvisited
 
 SECRET = {"key": text("secret"), "serializable": True}
 READS = {"kv/range": SECRET, "kv/txn": {"success": [{"request_range": SECRET}]},
@@ -132,7 +132,7 @@ def repeated_lock_keeps_its_key(options):
     """Calls wait through a spare whose member freezes. When it wakes, it removes only the keys of calls that were not repeated."""
     folder = new_folder(options, "repeated_lock_keeps_its_key")
     with contextlib.ExitStack() as stack:
-        first, frozen, third, spare = (stack.enter_context(HealingNode(options.binary, folder, f"n{number}", FAST_FLAGS))
+        first, frozen, third, spare = (stack.enter_context(Node(options.binary, folder, f"n{number}", FAST_FLAGS))
                                        for number in range(1, 5))
         first.start()
         first.settle()
@@ -177,7 +177,7 @@ def stopped_member_leaves_no_lock(options):
                 for contest in contests:
                     stack.enter_context(contextlib.closing(contest.contend(stopped.client_port)))
                     until(contest.key, "the key of a call")
-                require(stopped.end("SIGTERM") in (0, -signal.SIGTERM), "the member does not stop in order")
+                require(stopped.stop(signal.SIGTERM) in (0, -signal.SIGTERM), "the member does not stop in order")
                 left = [plain(key["key"]) for contest in contests if (key := contest.key())]
             require(not left, f"the stopped member has left {left}")
             stopped.start()
@@ -215,7 +215,7 @@ def ended_backups_are_reported(options):
     """The only node with --backup-dir dies, returns, becomes a spare and is removed."""
     folder = new_folder(options, "ended_backups_are_reported")
     with contextlib.ExitStack() as stack:
-        first, backing = (stack.enter_context(HealingNode(options.binary, folder, name, FAST_FLAGS)) for name in ("n1", "n2"))
+        first, backing = (stack.enter_context(Node(options.binary, folder, name, FAST_FLAGS)) for name in ("n1", "n2"))
         Path(folder, "backups").mkdir()
         flag = f"--backup-dir={folder}/backups"
 
@@ -259,7 +259,7 @@ def member_add_with_auto_tls(options):
     folder = new_folder(options, "member_add_with_auto_tls")
     with Cluster(options.binary, folder, 1, flags=FAST_FLAGS, peer_tls=["--peer-auto-tls"]) as cluster:
         first = cluster.members[0]
-        control = f"--data-dir={first.folder}/data"
+        control = f"--data-dir={first.data}"
         # A token proves that the members have published their keys.
         until(lambda: subprocess.run([options.binary, "token", control], capture_output=True, check=False).returncode == 0, "the keys")
 
@@ -272,14 +272,14 @@ def member_add_with_auto_tls(options):
         for _ in range(2):
             added = cluster.add_member()
             until(lambda added=added: is_added(added), "member add")
-            added.start("existing")
+            added.start(EXISTING)
             cluster.await_serving()
             require(added.client().put("key/" + added.name, "value"), f"{added.name} accepts no write")
         require([one["name"] for one in member_list([first]) if not one.get("isLearner")].count("m3") == 1, "m3 does not vote")
-        first.end()
+        first.stop()
         second = cluster.members[1]
         until(lambda: second.client().put("key/m1", "value"), "a write by the added members alone")
-        subprocess.run([options.binary, "set", "healing=on", f"--data-dir={second.folder}/data"], capture_output=True, check=True)
+        subprocess.run([options.binary, "set", "healing=on", f"--data-dir={second.data}"], capture_output=True, check=True)
         expect_error("use regent join", [second], "member", "add", "m4", "--learner", "--peer-urls=https://127.0.0.1:1")
         return "two members added; none with healing on"
 

@@ -1,5 +1,4 @@
 """What distributions and their tools expect of a node."""
-import contextlib
 import json
 import os
 import re
@@ -14,12 +13,12 @@ from heavy_clients import fresh_folder, script
 from machines import SOCKET
 from pods import execute
 from regent_test import ROOT, programs
-from regent_test.clients import Client
-from regent_test.healing_nodes import HealingNode, until
+from regent_test.checks import require, until
+from regent_test.nodes import EXISTING, Node
 from regent_test.ports import free_ports
 from regent_test.runner import Workspace
 from regent_test.server_process import ServerProcess
-from unvisited import require, unvisited
+from unvisited import unvisited
 
 NOTE = "this-data-belongs-to-regent-start-regent-not-etcd"
 # Runs a server whose users and groups are in the files of a folder.
@@ -31,36 +30,26 @@ exec setpriv --reuid=4000 --regid=4000 --groups=4010 "$0/regent" "$@"
 """
 
 
-class Controller(ServerProcess):
-    """Starts its datastore as a controller of k0s does. Only a file at member/snap/db tells k0s that the node has joined."""
+def sign_of(controller):
+    """Only this file tells k0s that the node has joined."""
+    return controller.data / "member/snap/db"
 
-    def __init__(self, program, folder, name, inviter=None):
-        super().__init__(name, folder / f"{name}.log")
-        self.program, self.data, self.inviter = program, folder / name, inviter
-        self.sign = self.data / "member/snap/db"
-        self.port, peer_port = free_ports(2)
-        self.peer_url = f"http://127.0.0.1:{peer_port}"
 
-    def flags(self):
-        return [f"--name={self.name}", f"--data-dir={self.data}", f"--listen-peer-urls={self.peer_url}",
-                f"--initial-advertise-peer-urls={self.peer_url}", *(f"--{kind}-client-urls=http://127.0.0.1:{self.port}" for kind in ("listen", "advertise"))]
+def flags_of(controller):
+    return [flag for flag in controller.command()[1:] if not flag.startswith("--initial-cluster=")]
 
-    def call(self, method, **message):
-        with contextlib.closing(Client("127.0.0.1", self.port)) as client:
-            return client.post("/v3/" + method, message)
 
-    def start(self):
-        joining = []
-        if self.inviter and not self.sign.is_file():
-            require(self.inviter.running(), f"{self.name} tries to join, but no other controller runs")
-            answers = []
-            until(lambda: answers.append(self.inviter.call("cluster/member/add", peerURLs=[self.peer_url])) or answers[-1], f"the addition of {self.name}")
-            peers = ",".join(f"{one.get('name', self.name)}={one['peerURLs'][0]}" for one in answers[-1]["members"])
-            joining = [f"--initial-cluster={peers}", "--initial-cluster-state=existing"]
-        self.spawn([self.program, *self.flags(), *joining])
+def start_as_k0s(controller, inviter=None):
+    joining = []
+    if inviter and not sign_of(controller).is_file():
+        require(inviter.running(), f"{controller.name} tries to join, but no other controller runs")
+        members = inviter.call("cluster/member/add", peerURLs=[controller.peer_url])["members"]
+        joining = [EXISTING, "--initial-cluster=" + ",".join(f"{one.get('name', controller.name)}={one['peerURLs'][0]}" for one in members)]
+    controller.spawn([controller.program, *flags_of(controller), *joining])
 
-    def await_key(self):
-        self.await_ready(lambda: (self.call("kv/range", key="YQ==") or {}).get("kvs"))
+
+def await_key(controller):
+    until(lambda: controller.call("kv/range", key="YQ==").get("kvs"), f"the key on {controller.name}")
 
 
 def contents(folder):
@@ -71,7 +60,7 @@ def require_refusal_by_etcd(controller):
     """Without `proxy`, the etcd program gets as far as a program that embeds etcd."""
     for expected in "both member and proxy", "member/snap/db":
         before = contents(controller.data)
-        code, said = execute(programs.tool("etcd"), *controller.flags())
+        code, said = execute(programs.tool("etcd"), *flags_of(controller))
         require(code != 0 and expected in said, f"etcd exits with {code}: {said}")
         require(contents(controller.data) == before, "etcd has changed the data directory")
         shutil.rmtree(controller.data / "proxy", ignore_errors=True)
@@ -80,37 +69,36 @@ def require_refusal_by_etcd(controller):
 def hosted_by_k0s(options):
     """After a power cut, the controllers that have joined start first. Then one has the directory of an earlier release."""
     with Workspace("cluster", f"{options.server}/hosted_by_k0s") as space:
-        first = space.enter_context(Controller(options.binary, space.folder, "c1"))
-        second, third = (space.enter_context(Controller(options.binary, space.folder, name, first)) for name in ("c2", "c3"))
-        code, said = execute(options.binary, *second.flags(), "--initial-cluster-state=existing",
+        first, second, third = (space.enter_context(Node(options.binary, space.folder, name, healing=False)) for name in ("c1", "c2", "c3"))
+        code, said = execute(options.binary, *flags_of(second), "--initial-cluster-state=existing",
                              f"--initial-cluster=c1={first.peer_url},c2={second.peer_url}")
-        require(code == 1 and not second.sign.is_file(), f"a join without a cluster exits with {code}, and may leave the file: {said}")
-        first.start()
-        first.await_ready(lambda: first.call("kv/put", key="YQ==", value="Yg=="))
+        require(code == 1 and not sign_of(second).is_file(), f"a join without a cluster exits with {code}, and may leave the file: {said}")
+        start_as_k0s(first)
+        first.put("a", "b")
         for controller in second, third:
-            controller.start()
-            controller.await_key()
+            start_as_k0s(controller, first)
+            await_key(controller)
         for controller in first, second, third:
             controller.kill()
         for controller in third, second:
-            controller.start()
-        third.await_key()
+            start_as_k0s(controller, first)
+        await_key(third)
 
         third.kill()
-        third.sign.rename(third.data / "note")
-        third.sign.mkdir()
-        (third.data / "note").rename(third.sign / NOTE)
-        third.spawn([options.binary, *third.flags()])
-        third.await_key()
+        sign_of(third).rename(third.data / "note")
+        sign_of(third).mkdir()
+        (third.data / "note").rename(sign_of(third) / NOTE)
+        third.spawn([options.binary, *flags_of(third)])
+        await_key(third)
         third.kill()
-        require(third.sign.is_file(), "the directory of an earlier release has stayed")
+        require(sign_of(third).is_file(), "the directory of an earlier release has stayed")
         require_refusal_by_etcd(third)
-        third.start()
-        third.await_key()
+        start_as_k0s(third, first)
+        await_key(third)
 
         third.stop(signal.SIGTERM)  # flushes the store
         (third.data / "member/identity").unlink()
-        code, said = execute(options.binary, *third.flags())
+        code, said = execute(options.binary, *flags_of(third))
         require(code == 1 and "identity" in said and "etcd server" not in said, f"without its identity, the node exits with {code}: {said}")
         code, said = execute(options.binary, "restore", third.data, f"--data-dir={space.folder}/restored")
         require(code == 0 and (space.folder / "restored/member/snap/db").is_file(), f"a restore exits with {code}, or leaves no file: {said}")
@@ -221,7 +209,7 @@ def nightly_snapshots(options):
     def saved():
         return {path.name: path.read_bytes() for path in backups.iterdir()}
 
-    with HealingNode(options.binary, folder, "n1") as node:
+    with Node(options.binary, folder, "n1") as node:
         node.start()
         node.settle()
         for day in range(1, 10):

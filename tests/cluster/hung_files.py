@@ -1,14 +1,15 @@
 """Calls that wait for the store's files hold up neither the other calls of their connection nor the guards of the member."""
 import contextlib
 import os
+import signal
 from pathlib import Path
 
 from grpc_frames import GrpcConnection, field, framed
-from members import Cluster
 from regent_test import ROOT, Failed
+from regent_test.checks import require
+from regent_test.clusters import Cluster
 from regent_test.tracing import traced
 from slow_disks import wait
-from unvisited import require
 
 RANGE, RANGE_STREAM = "/etcdserverpb.KV/Range", "/etcdserverpb.KV/RangeStream"
 STATUS, HASH, DEFRAGMENT = (f"/etcdserverpb.Maintenance/{method}" for method in ("Status", "HashKV", "Defragment"))
@@ -29,13 +30,13 @@ def fill(cluster, member, count):
 
 
 def restart(cluster, member):
-    member.end("SIGTERM")
+    member.stop(signal.SIGTERM)
     member.start()
     cluster.await_serving()
 
 
 def store_files(member, pattern="*.blob"):
-    return Path(member.folder, "data/member").glob(f"store-*/{pattern}")
+    return Path(member.data, "member").glob(f"store-*/{pattern}")
 
 
 @contextlib.contextmanager
@@ -122,7 +123,7 @@ def hung_maintenance(options):
     folder = os.path.join(ROOT, "out/cluster", options.server, "hung_maintenance")
     with Cluster(options.binary, folder, 1, flags=["--self-healing"], peer_tls=("--peer-auto-tls",)) as cluster:
         member = cluster.members[0]
-        applied = Path(member.folder, "data/member/applied")
+        applied = Path(member.data, "member/applied")
         fill(cluster, member, 10)
         require(member.client().put("unflushed", "value") is not None, "a put has failed")
         with GrpcConnection(member.client_port) as connection:

@@ -22,7 +22,7 @@ def kill_follower(cluster, options):
     with Load(cluster) as load:
         time.sleep(0.5)
         for victim in cluster.followers():
-            victim.end("SIGKILL")
+            victim.stop()
             load.await_write_after(time.monotonic(), patience=5)
             time.sleep(0.5)
             victim.start()
@@ -34,7 +34,7 @@ def rolling_restart(cluster, options):
     with Load(cluster) as load:
         time.sleep(0.5)
         for member in cluster.members:
-            member.end("SIGTERM")
+            member.stop(signal.SIGTERM)
             member.start()
             cluster.await_serving([member])
     return f"{load}"
@@ -46,7 +46,7 @@ def all_killed(cluster, options):
             load.await_write_after(time.monotonic())
             time.sleep(0.7)
             for member in cluster.members:
-                member.end("SIGKILL")
+                member.stop()
             for member in cluster.members:
                 member.start()
             cluster.await_serving()

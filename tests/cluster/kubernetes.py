@@ -2,6 +2,7 @@
 import contextlib
 import json
 import os
+import signal
 import ssl
 import subprocess
 import threading
@@ -135,8 +136,8 @@ def kube_apiserver(cluster, options):
     within seconds. No object may be lost."""
     ready, created = [], []
 
-    def interrupted(member, name):
-        member.end(name)
+    def interrupted(member, how):
+        member.stop(how)
         gone = time.monotonic()
         ready.append(server.await_ready(gone, allowed(READY_SECONDS_MAX)))
         created.append(objects.await_after(gone))
@@ -149,10 +150,10 @@ def kube_apiserver(cluster, options):
         with Load(cluster) as load, Objects(server) as objects:
             time.sleep(1)
             for _ in range(3 if options.tier == "full" else 1):
-                interrupted(cluster.leader(), "SIGKILL")
-                interrupted(cluster.followers()[0], "SIGKILL")
+                interrupted(cluster.leader(), signal.SIGKILL)
+                interrupted(cluster.followers()[0], signal.SIGKILL)
             for member in cluster.members:
-                interrupted(member, "SIGTERM")
+                interrupted(member, signal.SIGTERM)
         kept = len(objects.acknowledged)
         objects.acknowledged.add("never-created")
         must_fail(objects.check, "acknowledged objects are not listed")

@@ -11,11 +11,10 @@ from pathlib import Path
 from checked_files import read_checked, write_checked
 from heavy_clients import fresh_folder, metric, script, start_with
 from hung_files import hanging
-from members import Cluster
-from regent_test.healing_nodes import HealingNode, form_cluster, until
+from regent_test.checks import require, until
+from regent_test.clusters import Cluster, form_cluster
 from regent_test.mounts import mounted, tmpfs
-from spares import FAST_FLAGS
-from unvisited import require
+from regent_test.nodes import FAST_FLAGS, Node
 
 REPLACED = "was replaced, for example by a mount"
 KEYS = {f"kept/{number}" for number in range(20)}
@@ -26,7 +25,7 @@ def healing_nodes(options, scenario, count=3, has_separate_logs=False):
     """Yields a cluster that has KEYS. As with systemd, a copy of each member file is outside the data directory."""
     folder = fresh_folder(options, scenario)
     with contextlib.ExitStack() as stack:
-        nodes = [stack.enter_context(HealingNode(options.binary, folder, f"n{number}", (*FAST_FLAGS, f"--member-file-dir={folder}/system{number}")))
+        nodes = [stack.enter_context(Node(options.binary, folder, f"n{number}", (*FAST_FLAGS, f"--member-file-dir={folder}/system{number}")))
                  for number in range(1, count + 1)]
         for node in nodes if has_separate_logs else ():
             node.flags += (f"--wal-dir={wal_dir_of(node)}",)
@@ -38,7 +37,7 @@ def healing_nodes(options, scenario, count=3, has_separate_logs=False):
 
 
 def wal_dir_of(node):
-    return node.data + "-wal"
+    return f"{node.data}-wal"
 
 
 def write_keys(node):
@@ -159,7 +158,7 @@ def restore_with_a_separate_log(options):
         node.start()
         until(lambda: node.client().put("later", "value"), "a put")
         node.kill()
-        data, log = node.data + "-harmed", wal_dir_of(node) + "-harmed"
+        data, log = f"{node.data}-harmed", wal_dir_of(node) + "-harmed"
         os.rename(node.data, data)
         os.rename(wal_dir_of(node), log)
         Path(data, "member/identity").unlink()
@@ -197,8 +196,8 @@ def overwritten_identity(options):
         code, said = first.run("recover", "--yes")
         require(code == 1 and "give that copy to regent restore" in said, f"regent recover exits with {code}: {said}")
         for node in nodes:
-            os.rename(node.data, node.data + "-harmed")
-        first.regent("restore", first.data + "-harmed")
+            os.rename(node.data, f"{node.data}-harmed")
+        first.regent("restore", f"{first.data}-harmed")
         form_cluster(nodes)
         await_whole(nodes)
         require(others[0].client().get("later")[:2] == ("value", revision), "the write in the log is lost")
@@ -230,16 +229,16 @@ def stop_after_a_late_mount(options):
     """With etcd's flags, a node without its disk begins an empty cluster. A stop flushes its store, by the paths of the real one."""
     with Cluster(options.binary, fresh_folder(options, "stop_after_a_late_mount"), size=1) as cluster:
         [member] = cluster.members
-        data = member.folder + "/data"
+        data = member.data
         write_keys(member)
-        member.end("SIGTERM")
+        member.stop(signal.SIGTERM)
         before, disk = digests(data), take_disk(data)
         member.start()
         until(lambda: member.client().put("other", "value"), "a put in the empty cluster")
         member.process.send_signal(signal.SIGSTOP)
         with disk():
             member.process.send_signal(signal.SIGTERM)
-            member.end("SIGCONT")
+            member.stop(signal.SIGCONT)
             require(digests(data) == before or "restarting: " in member.logged(), "the stop has changed the store on the disk")
             member.start()
             await_keys(member)
@@ -252,7 +251,7 @@ def late_disks_with_etcd_flags(options):
         write_keys(cluster.members[0])
         for member in cluster.members:
             member.kill()
-        disks = [take_disk(member.folder + "/data") for member in cluster.members]
+        disks = [take_disk(member.data) for member in cluster.members]
         for member in cluster.members:
             member.start()
         for number in range(3 * len(KEYS)):  # a longer log than the real one
@@ -287,7 +286,7 @@ def backup_disk_late(options):
     folder = fresh_folder(options, "backup_disk_late")
     directory, record = folder / "backups", folder / "n1/member/backup-disk"
     directory.mkdir()
-    with tmpfs(folder / "disk", "1g") as disk, HealingNode(options.binary, folder, "n1", [f"--backup-dir={directory}"]) as node:
+    with tmpfs(folder / "disk", "1g") as disk, Node(options.binary, folder, "n1", [f"--backup-dir={directory}"]) as node:
         node.start()
         node.settle()
         node.regent("backup")
@@ -325,7 +324,7 @@ def backup_disk_never_mounted(options):
     directory.mkdir()
     (folder / "fstab").write_text(f"LABEL=backups {directory} ext4 nofail 0 2\n", encoding="utf-8")
     launcher = script(folder / "regent", f"""exec unshare --mount sh -c 'mount --bind "$0" /etc/fstab && exec "$@"' {folder}/fstab {options.binary} "$@" """)
-    with HealingNode(options.binary, folder, "n1") as node:
+    with Node(options.binary, folder, "n1") as node:
         start_with(node, launcher, f"--backup-dir={directory}", "--backup-interval=2s")
         node.settle()
         require_refused_backup(node, directory, f"/etc/fstab lists {directory}, but nothing is mounted there")

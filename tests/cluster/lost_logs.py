@@ -9,9 +9,9 @@ from pathlib import Path
 from damage import delete, empty
 from heavy_clients import fresh_folder
 from late_disks import await_keys, await_whole, healing_nodes, id_of, take_disk, wal_dir_of, write_keys
-from members import Cluster
-from regent_test.healing_nodes import HealingNode, until
-from unvisited import require
+from regent_test.checks import require, until
+from regent_test.clusters import Cluster
+from regent_test.nodes import Node
 
 SKIPPED_REVISIONS = 1_000_000_000
 
@@ -127,9 +127,9 @@ def second_recovery(options):
         await_whole(nodes)
     with Cluster(options.binary, fresh_folder(options, "second_recovery_with_flags"), size=2) as cluster:  # here, a server that declines exits
         member = cluster.members[0]
-        data = member.folder + "/data"
+        data = member.data
         write_keys(member)
-        member.end("SIGTERM")
+        member.stop(signal.SIGTERM)
         lose_segments(data, empty)
         with subprocess.Popen([options.binary, "recover", "--yes", f"--data-dir={data}"], stdout=subprocess.DEVNULL, stderr=subprocess.PIPE,
                               text=True) as recover:
@@ -219,7 +219,7 @@ def log_lost_before_a_stop(options):
         node.start()
         await_keys(node)
         until(lambda: node.client().put("later", "value"), "a put")
-        shutil.rmtree(node.data + "/member/wal")
+        shutil.rmtree(f"{node.data}/member/wal")
         until(lambda: not node.running(), "the exit")
         code, said = request_recovery(node)
         require(code == 0, f"regent recover exits with {code}: {said}")
@@ -231,7 +231,7 @@ def single_node_without_log(options):
     """Each way continues with a copy of the same data directory."""
     with Cluster(options.binary, fresh_folder(options, "single_node_without_log"), size=1) as cluster:
         [member] = cluster.members
-        data, saved = member.folder + "/data", member.folder + "/saved"
+        data, saved = member.data, f"{member.data}-saved"
 
         def regent(*words):
             return subprocess.run([options.binary, *words], capture_output=True, text=True, check=False, timeout=120)
@@ -247,18 +247,18 @@ def single_node_without_log(options):
             shutil.copytree(saved, data)
 
         write_keys(member)
-        member.end("SIGTERM")
+        member.stop(signal.SIGTERM)
         require("Start Regent with it" in regent("restore", data, f"--data-dir={saved}").stderr, "a restore drops a sound log")
         lose_segments(data, empty)
         shutil.copytree(data, saved)
         member.start()
         require(member.process.wait(60) == 1 and "regent recover" in member.logged(), "the start does not fail with advice")
 
-        member.start(flags=["--force-new-cluster"])
+        member.start("--force-new-cluster")
         check_and_reset()
 
         shutil.rmtree(data + "/member/wal")
-        member.start(flags=["--force-new-cluster"])
+        member.start("--force-new-cluster")
         require(member.process.wait(60) == 1, "the flag gives up a log that may be in another --wal-dir")
         with subprocess.Popen([options.binary, "recover", "--yes", f"--data-dir={data}"], stdout=subprocess.DEVNULL) as recover:
             until(Path(data, "member/recover").exists, "the request")
@@ -278,7 +278,7 @@ def single_node_without_log(options):
 
 
 def deleted_sockets(options):
-    with HealingNode(options.binary, fresh_folder(options, "deleted_sockets"), "n1") as node:
+    with Node(options.binary, fresh_folder(options, "deleted_sockets"), "n1") as node:
         socket = Path(node.data, "client/client.sock")
         node.start(f"--listen-client-urls={node.client_url},unix://{socket}")
         for path in socket, Path(node.data, "control.sock"):

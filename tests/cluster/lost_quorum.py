@@ -2,12 +2,13 @@
 import concurrent.futures
 import fcntl
 import os
+import signal
 import threading
 import time
 
 from healing import BETWEEN
 from load import Load
-from operators import DONE, NOT_DONE, await_ready, await_status, expect_refusal, leader_name, regent, run, spread, status, voters, without_quorum
+from operators import DONE, NOT_DONE, await_ready, await_status, expect_refusal, leader_name, spread, status, voters, without_quorum
 from regent_test import Failed
 from regent_test.clients import Client
 from time_limits import allowed
@@ -22,7 +23,7 @@ def stop_together(members):
     """Sends SIGTERM to all members at once. Returns how long the last one took to end."""
     begun = time.monotonic()
     with concurrent.futures.ThreadPoolExecutor(len(members)) as pool:
-        list(pool.map(lambda member: member.end("SIGTERM"), members))
+        list(pool.map(lambda member: member.stop(signal.SIGTERM), members))
     return time.monotonic() - begun
 
 
@@ -62,7 +63,7 @@ def await_recovered(member, begun):
         if client.put("recovered", "value") is not None:
             return time.monotonic() - begun
         time.sleep(0.1)
-    raise Failed(f"{member.name} accepts no write {RECOVERED_SECONDS_MAX} s after regent recover: see {member.folder}/server.log")
+    raise Failed(f"{member.name} accepts no write {RECOVERED_SECONDS_MAX} s after regent recover: see {member.log}")
 
 
 def recover(cluster, options):
@@ -76,14 +77,14 @@ def recover(cluster, options):
     revision = client.get("key00")[2]
     expect_refusal("The cluster has its quorum", survivor, "recover", "--yes")
     for member in lost:
-        member.end("SIGKILL")
+        member.stop()
     await_status(survivor, without_quorum, "a lost quorum", 20)
     process = survivor.process.pid
-    code, said = run(survivor, "recover")
+    code, said = survivor.run("recover")
     if code != NOT_DONE or "regent recover --yes" not in said or "No response: m2 and m3" not in said:
         raise Failed(f"regent recover exits with {code}: {said}")
     begun = time.monotonic()
-    code, said = run(survivor, "recover", "--yes")
+    code, said = survivor.run("recover", "--yes")
     if code != DONE:
         raise Failed(f"regent recover --yes exits with {code}: {said}")
     took = await_recovered(survivor, begun)
@@ -98,9 +99,9 @@ def recover(cluster, options):
     if old is not None or "compacted" not in client.error:
         raise Failed(f"a read of a revision from before the recovery: {old} {client.error}")
     if [member["name"] for member in status(survivor)["members"]] != [survivor.name]:
-        raise Failed(f"the lost members are still listed:\n{run(survivor, 'status')[1]}")
+        raise Failed(f"the lost members are still listed:\n{survivor.run('status')[1]}")
     for _ in range(2):
-        survivor.end("SIGKILL")
+        survivor.stop()
         survivor.start()
         cluster.await_serving([survivor])
     if survivor.client().get("recovered")[2] != jumped:
@@ -112,16 +113,16 @@ def unfinished_recovery(cluster, options):
     """`regent recover` is interrupted, and then the lost members start again. The request must not split the cluster later."""
     survivor, *lost = cluster.members
     for member in lost:
-        member.end("SIGKILL")
+        member.stop()
     await_status(survivor, without_quorum, "a lost quorum", 20)
-    with open(f"{survivor.folder}/data/member/lock", "rb") as lock:
+    with open(f"{survivor.data}/member/lock", "rb") as lock:
         interruption = threading.Thread(target=fcntl.flock, args=(lock, fcntl.LOCK_EX), daemon=True)
         interruption.start()  # gets the lock when the process replaces itself, and keeps the new one waiting
         # The command waits until the server serves again.
-        threading.Thread(target=run, args=(survivor, "recover", "--yes"), daemon=True).start()
+        threading.Thread(target=survivor.run, args=("recover", "--yes"), daemon=True).start()
         interruption.join(20)
-        survivor.end("SIGKILL")
-    if interruption.is_alive() or not os.path.exists(f"{survivor.folder}/data/member/recover"):
+        survivor.stop()
+    if interruption.is_alive() or not os.path.exists(f"{survivor.data}/member/recover"):
         raise Failed("the recovery was not interrupted")
     for member in lost:
         member.start()
@@ -132,7 +133,7 @@ def unfinished_recovery(cluster, options):
     cluster.await_serving([survivor])
     found = survivor.client().get("color")
     if found is None or found[0] != "green" or len(status(survivor)["members"]) != 3:
-        raise Failed(f"the member has split off: {found}\n{run(survivor, 'status')[1]}")
+        raise Failed(f"the member has split off: {found}\n{survivor.run('status')[1]}")
     return "the member took part again"
 
 
@@ -148,23 +149,23 @@ def recover_small_side(cluster, options):
         if client.put(f"after{number:02}", "value") is None and client.put(f"after{number:02}", "value") is None:
             raise Failed(f"the majority does not accept a write: {client.error}")
     await_status(small, without_quorum, "a lost quorum", 20)
-    regent(small, "recover", "--yes")
+    small.regent("recover", "--yes")
     await_recovered(small, time.monotonic())
     cluster.network.heal()
     for member in majority:
-        member.end("SIGKILL")
+        member.stop()
     majority[0].start()
     majority[0].await_log("it keeps the data and stays out")  # the small side refuses it
     time.sleep(5)  # alone, it has no leader, and must not end
     if not majority[0].running():
-        raise Failed(f"{majority[0].name} has ended: see {majority[0].folder}/server.log")
+        raise Failed(f"{majority[0].name} has ended: see {majority[0].log}")
     majority[1].start()
     cluster.await_serving(majority)
     found = majority[0].client().keys("after")
     if found is None or len(found) != 20:
         raise Failed(f"acknowledged writes are lost: {found}")
     terms = [member.client().status()["raftTerm"] for member in majority]
-    small.end("SIGKILL")
+    small.stop()
     small.start()  # until it has applied its log, its store lists the others as members
     cluster.await_serving([small])
     time.sleep(3)

@@ -1,12 +1,13 @@
 """Machines are serviced and removed with the operators' commands, under load."""
+import signal
 import time
 
 from healing import BETWEEN, choose_victim
 from load import Load
 from membership import etcdctl, member_list, other_second
-from operators import NO_ANSWER, Watch, await_ready, await_status, expect_refusal, regent, run, spread, standbys, status, voters
+from operators import NO_ANSWER, Watch, await_ready, await_status, expect_refusal, spread, standbys, status, voters
 from regent_test import Failed
-from regent_test.healing_nodes import until
+from regent_test.checks import until
 from time_limits import allowed
 
 PAUSE_SECONDS_MAX = 3  # of writes
@@ -21,14 +22,14 @@ def check_pause(load, begun):
 
 def service(node, seconds):
     """Switches the node off for this time."""
-    said = regent(node, "drain")
+    said = node.regent("drain")
     if "has no vote and does not lead" not in said:
         raise Failed(f"a standby is ready, and drain says: {said}")
-    node.end("SIGTERM")
+    node.stop(signal.SIGTERM)
     time.sleep(seconds)
     node.start()
-    regent(node, "status", "--wait=synced")
-    regent(node, "undrain")
+    node.regent("status", "--wait=synced")
+    node.regent("undrain")
 
 
 def serviced_machine(cluster, options):
@@ -42,10 +43,10 @@ def serviced_machine(cluster, options):
                 service(choose_victim(cluster, leads), 30 if options.tier == "full" else 2)
                 await_ready(cluster)
         for member in cluster.members:
-            regent(member, "status", "--wait=stoppable")
-            member.end("SIGTERM")
+            member.regent("status", "--wait=stoppable")
+            member.stop(signal.SIGTERM)
             member.start()
-            regent(member, "status", "--wait=synced")
+            member.regent("status", "--wait=synced")
         pause = check_pause(load, begun)
     return f"{watch.readings} readings show a highly available cluster; {pause}"
 
@@ -62,7 +63,7 @@ def expect_members(cluster, names):
 def expect_removed_status(member):
     """The server answers for another second. Afterwards, the command has only the data directory."""
     def has_ended():
-        code, said = run(member, "status")
+        code, said = member.run("status")
         if "This node was removed from the cluster" not in said and "may have stopped" not in said:
             raise Failed(f"the status of {member.name} does not mention its removal:\n{said}")
         return code == NO_ANSWER and "regent join" in said
@@ -71,12 +72,12 @@ def expect_removed_status(member):
 
 def remove(cluster, member, through):
     """Removes the member with a command on the machine of `through`."""
-    regent(through, "remove", member.name)
+    through.regent("remove", member.name)
     cluster.members.remove(member)
     if through is member:
         expect_removed_status(member)
     expect_members(cluster, {other.name for other in cluster.members})
-    member.end("SIGTERM")
+    member.stop(signal.SIGTERM)
 
 
 def removed_members(cluster, options):
@@ -90,7 +91,7 @@ def removed_members(cluster, options):
         name = min(standbys(await_status(first, standbys, "a ready standby", 30)))
         remove(cluster, next(member for member in cluster.members if member.name == name), through=first)
         dead = choose_victim(cluster, leads=False)
-        dead.end()
+        dead.stop()
         remove(cluster, dead, through=next(member for member in cluster.members if member is not dead))
         first = cluster.members[0]
         await_status(first, lambda seen: seen["highly_available"] and len(voters(seen)) == 3, "three voters", 20)
@@ -98,10 +99,10 @@ def removed_members(cluster, options):
         etcdctl(cluster.members, "member", "add", "ghost", "--learner", "--peer-urls=http://127.0.0.1:1")
         cluster.await_serving([first])
         ghost = next(member for member in status(first)["members"] if member["state"] == "not_started")
-        regent(first, "remove", ghost["id"])
+        first.regent("remove", ghost["id"])
         expect_members(cluster, {member.name for member in cluster.members})
         expect_refusal("a single machine would acknowledge writes", first, "remove", cluster.members[1].name)
         if not status(first)["highly_available"]:
-            raise Failed(f"a refused removal has an effect:\n{run(first, 'status')[1]}")
+            raise Failed(f"a refused removal has an effect:\n{first.run('status')[1]}")
         pause = check_pause(load, begun)
     return pause

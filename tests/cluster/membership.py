@@ -1,10 +1,12 @@
 """Membership changes with etcdctl, as kubeadm makes them and as operators replace a member with a broken disk."""
 import json
+import signal
 import subprocess
 import time
 
 from load import Load
 from regent_test import Failed, programs
+from regent_test.nodes import EXISTING
 
 PROMOTE_PATIENCE = 60
 NOT_IN_SYNC = "etcdserver: can only promote a learner member which is in sync with leader"
@@ -97,7 +99,7 @@ def join_as_learner(cluster, joiner):
     identifier = format(added["ID"], "x")
     expect_error(NOT_IN_SYNC, before, "member", "promote", identifier)  # the member has not been started yet
     cluster.members.append(joiner)
-    joiner.start(state="existing", initial=",".join(f"{member.get('name') or joiner.name}={member['peerURLs'][0]}" for member in listed))
+    joiner.start(EXISTING, "--initial-cluster=" + ",".join(f"{member.get('name') or joiner.name}={member['peerURLs'][0]}" for member in listed))
     refusals = 1 + promote(before, identifier)
     cluster.await_serving([joiner])
     id_of(cluster.members, joiner.name)  # waits until it is listed with its name and its URLs
@@ -124,7 +126,7 @@ def shrink_like_kubeadm(cluster, leave):
         identifier = id_of(rest, leaver.name)
         leave(rest, leaver)
         cluster.members.remove(leaver)
-        leaver.end("SIGTERM")
+        leaver.stop(signal.SIGTERM)
         cluster.await_serving()
         expect_error("etcdserver: member not found", rest, "member", "remove", identifier)
         etcdctl(rest, "endpoint", "health")
@@ -151,7 +153,7 @@ def replaced_member(cluster, options):
     with Load(cluster) as load:
         for learner in (False, True):
             victim = cluster.followers()[0]
-            victim.end("SIGKILL")
+            victim.stop()
             victim.wipe()
             rest = [member for member in cluster.members if member is not victim]
             identifier = id_of(rest, victim.name)
@@ -162,6 +164,6 @@ def replaced_member(cluster, options):
             else:
                 other_second()
                 settled(lambda: etcdctl(rest, "member", "add", victim.name, "--peer-urls=" + victim.peer_url))
-                victim.start(state="existing")
+                victim.start(EXISTING)
                 cluster.await_serving([victim])
     return str(load)

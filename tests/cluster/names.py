@@ -8,10 +8,11 @@ import time
 from pathlib import Path
 
 import certificates
-from members import Cluster
 from regent_test import ROOT
+from regent_test.checks import require
+from regent_test.clusters import Cluster
 from regent_test.mounts import mounted
-from unvisited import require
+from regent_test.nodes import EXISTING
 
 HOSTS = "".join(f"{address} m{number}.etcd\n" for number in range(1, 5) for address in ("::1", "127.0.0.1"))
 
@@ -74,7 +75,7 @@ def listed_by_name(options):
     with named_cluster(options, "listed_by_name") as cluster:
         first = [cluster.add_member() for _ in range(3)]
         for member in first:
-            member.start(initial=",".join(f"{one.name}={named_url(one)}" for one in first))
+            member.start("--initial-cluster=" + ",".join(f"{one.name}={named_url(one)}" for one in first))
         cluster.await_serving()
         joiner = cluster.add_member()
         client = first[0].client()
@@ -82,7 +83,7 @@ def listed_by_name(options):
             if client.post("/v3/cluster/member/add", {"peerURLs": [joiner.peer_url]}):
                 break
             time.sleep(0.2)
-        joiner.start("existing", ",".join(f"{one.name}={named_url(one)}" for one in cluster.members))
+        joiner.start(EXISTING, "--initial-cluster=" + ",".join(f"{one.name}={named_url(one)}" for one in cluster.members))
         cluster.await_serving()
         expected = {one.name: [named_url(one)] for one in first} | {joiner.name: [joiner.peer_url]}
         require(listed(cluster) == expected, f"the members are {listed(cluster)}")
@@ -92,11 +93,8 @@ def listed_by_name(options):
 def discovered_by_srv(options):
     """A member that has data needs no name server."""
     def start(member):
-        os.makedirs(member.folder, exist_ok=True)
-        member.spawn(
-            [member.binary, f"--name={member.name}", f"--data-dir={member.folder}/data", "--discovery-srv=etcd", "--discovery-srv-name=main",
-             f"--listen-client-urls={member.client_url}", f"--advertise-client-urls={member.client_url}", *cluster.peer_tls,
-             f"--listen-peer-urls={member.peer_url}", f"--initial-advertise-peer-urls={member.peer_url}"])
+        member.spawn([member.program, f"--name={member.name}", f"--data-dir={member.data}", "--discovery-srv=etcd", "--discovery-srv-name=main",
+                      *member.addresses(), *cluster.peer_tls, f"--initial-advertise-peer-urls={member.peer_url}"])
 
     with named_cluster(options, "discovered_by_srv") as cluster:
         members = [cluster.add_member() for _ in range(3)]
@@ -109,7 +107,7 @@ def discovered_by_srv(options):
             start(stranger)
             require(stranger.process.wait(60) != 0, "a member that is not listed has started")
             stranger.await_log("cannot find local etcd member")
-        members[0].end()
+        members[0].stop()
         start(members[0])
         cluster.await_serving()
         return "three members serve"

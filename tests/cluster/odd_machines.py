@@ -6,9 +6,9 @@ import subprocess
 from pathlib import Path
 
 from heavy_clients import fresh_folder, metric, script
-from regent_test.healing_nodes import HealingNode, until
+from regent_test.checks import require, until
 from regent_test.mounts import mounted
-from unvisited import require
+from regent_test.nodes import Node
 
 NO_LINKS = """
 #include <errno.h>
@@ -25,7 +25,7 @@ def fill(node):
 
 def check_copy_and_backup(program, folder):
     (folder / "backups").mkdir()
-    with HealingNode(program, folder, "n1") as first, HealingNode(program, folder, "n2") as second:
+    with Node(program, folder, "n1") as first, Node(program, folder, "n2") as second:
         first.start(f"--backup-dir={folder}/backups", "--snapshot-count=10", "--snapshot-catchup-entries=5")
         fill(first)
         require(all(first.client().put(f"key/{number}", "value") for number in range(50)), "a put has failed")
@@ -51,7 +51,7 @@ def without_a_size(options):
 
 def first_start_without_inodes(options):
     folder = fresh_folder(options, "first_start_without_inodes")
-    with mounted(folder / "n1", "-t", "tmpfs", "-o", "size=100m,nr_inodes=3", "tmpfs"), HealingNode(options.binary, folder, "n1") as node:
+    with mounted(folder / "n1", "-t", "tmpfs", "-o", "size=100m,nr_inodes=3", "tmpfs"), Node(options.binary, folder, "n1") as node:
         node.start()
         node.await_log("no free inodes")
     return "the error names the inodes"
@@ -61,7 +61,7 @@ def damage_below_the_cache(options):
     folder = fresh_folder(options, "damage_below_the_cache")
     image = folder / "image"
     subprocess.run(["mkfs.ext4", "-q", image, "1G"], check=True, stdout=subprocess.DEVNULL)
-    with mounted(folder / "disk", "-o", "loop", image) as disk, HealingNode(options.binary, disk, "n1") as node:
+    with mounted(folder / "disk", "-o", "loop", image) as disk, Node(options.binary, disk, "n1") as node:
         node.start("--scrub-interval=1s")
         fill(node)
         [blob] = disk.glob("n1/member/**/*.blob")
@@ -75,7 +75,7 @@ def damage_below_the_cache(options):
 
 
 def zone_that_is_no_label(options):
-    with HealingNode(options.binary, fresh_folder(options, "zone_that_is_no_label"), "n1") as node:
+    with Node(options.binary, fresh_folder(options, "zone_that_is_no_label"), "n1") as node:
         node.start("--zone=Zürich")
         require(node.process.wait(20) != 0 and "must be a Kubernetes label value" in node.logged(), "a new node starts")
         node.start("--zone=zurich")

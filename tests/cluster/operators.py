@@ -1,7 +1,6 @@
 """Runs the operators' commands, such as `regent status` and `regent drain`, on a member's machine."""
 import concurrent.futures
 import json
-import subprocess
 import threading
 import time
 
@@ -11,30 +10,15 @@ from time_limits import allowed
 DONE, NOT_DONE, NO_QUORUM, NO_ANSWER = range(4)  # exit codes
 
 
-def run(member, command, *words):
-    """Returns the exit code and what the command printed."""
-    done = subprocess.run([member.binary, command, f"--data-dir={member.folder}/data", *words],
-                          capture_output=True, text=True, timeout=120, check=False)
-    return done.returncode, (done.stdout + done.stderr).strip()
-
-
-def regent(member, command, *words):
-    """Runs a command that must succeed. Returns what it printed."""
-    code, said = run(member, command, *words)
-    if code != DONE:
-        raise Failed(f"on {member.name}, regent {command} {' '.join(words)} exits with {code}: {said}")
-    return said
-
-
 def expect_refusal(words, member, *command):
-    code, said = run(member, *command)
+    code, said = member.run(*command)
     if code != NOT_DONE or words not in said:
         raise Failed(f"regent {' '.join(command)} must be refused with \"{words}\"; it exits with {code}: {said}")
 
 
 def status(member):
     """Returns the status as this member knows it, or None if it does not answer."""
-    code, said = run(member, "status", "--json")
+    code, said = member.run("status", "--json")
     return None if code == NO_ANSWER else json.loads(said)
 
 
@@ -66,7 +50,7 @@ def await_status(member, holds, what, patience):
         if seen is not None and holds(seen):
             return seen
         if time.monotonic() > end:
-            raise Failed(f"after {patience} s, {member.name} still does not show {what}:\n{run(member, 'status')[1]}")
+            raise Failed(f"after {patience} s, {member.name} still does not show {what}:\n{member.run('status')[1]}")
         time.sleep(0.1)
 
 
@@ -75,8 +59,8 @@ def spread(cluster, zones):
     """
     first = cluster.members[0]
     for member, zone in zip(cluster.members, zones):
-        regent(first, "set", member.name, f"zone={zone}")
-    regent(first, "set", "healing=on")
+        first.regent("set", member.name, f"zone={zone}")
+    first.regent("set", "healing=on")
     return await_ready(cluster, any_zone=True)
 
 

@@ -5,8 +5,8 @@ from pathlib import Path
 
 from failed_starts import fill, join_slowly
 from machines import target_in
-from regent_test.healing_nodes import until
-from unvisited import data_of, id_of, log_of, require, unvisited
+from regent_test.checks import require, until
+from unvisited import data_of, id_of, log_of, unvisited
 
 UNCHANGED = "Nothing has changed"
 

@@ -12,13 +12,12 @@ from pathlib import Path
 
 import certificates
 from machines import SocketClient
-from members import Cluster
 from operators import await_status, standbys
 from regent_test import ROOT, processes, programs
+from regent_test.checks import require, until
 from regent_test.clients import fetch
-from regent_test.healing_nodes import until
+from regent_test.clusters import Cluster
 from regent_test.ports import free_ports
-from unvisited import require
 
 
 def execute(*command, **variables):
@@ -29,7 +28,7 @@ def execute(*command, **variables):
 def ready_standby(cluster, options):
     """A standby passes /readyz. Without healing, it is a learner like etcd's, and does not."""
     first = cluster.members[0]
-    control = [options.binary, "set", f"--data-dir={first.folder}/data"]
+    control = [options.binary, "set", f"--data-dir={first.data}"]
     until(lambda: execute(*control, "healing=on")[0] == 0, "healing")
     [name] = standbys(await_status(first, lambda seen: len(standbys(seen)) == 1, "a standby", 60))
     [standby] = [member for member in cluster.members if member.name == name]
@@ -111,7 +110,7 @@ def expiring_certificate(options):
     pki = folder + "-certificates"
     with Cluster(options.binary, folder, 1, peer_tls=certificates.peer_tls(pki)) as cluster:
         [member] = cluster.members
-        status = [options.binary, "status", f"--data-dir={member.folder}/data"]
+        status = [options.binary, "status", f"--data-dir={member.data}"]
 
         def days_left():
             name = f'regent_certificate_expiry_timestamp_seconds{{file="{pki}/peer.crt"}} '
@@ -133,7 +132,7 @@ def unusable_renewal(options):
     pki = Path(folder + "-certificates")
     with Cluster(options.binary, folder, 1, peer_tls=certificates.peer_tls(pki)) as cluster:
         [member] = cluster.members
-        status = [options.binary, "status", f"--data-dir={member.folder}/data"]
+        status = [options.binary, "status", f"--data-dir={member.data}"]
 
         def alerts():
             return 'peer.crt"} 0\n' in fetch(member.host, member.client_port, "/metrics", timeout=30)[1]
@@ -154,7 +153,7 @@ def unusable_renewal(options):
 def start_without_quorum(cluster, _options):
     """The service manager hears that the start is over, and what the member waits for."""
     for member in cluster.members:
-        member.end()
+        member.stop()
     first, second = cluster.members[:2]
     with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as manager:
         manager.bind(f"\0regent-manager-{first.peer_port}")

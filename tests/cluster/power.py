@@ -6,7 +6,8 @@ import subprocess
 
 from damage import age_repairs
 from regent_test import ROOT, processes
-from unvisited import Site, require
+from regent_test.checks import require
+from unvisited import Site
 
 DROPFS = os.path.join(ROOT, "build/release/tests/crash/dropfs")
 

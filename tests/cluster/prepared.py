@@ -7,8 +7,9 @@ from pathlib import Path
 
 from heavy_clients import fresh_folder
 from playbooks import await_role, repeat
-from regent_test.healing_nodes import HealingNode, until
-from unvisited import log_of, metric_of, require, unvisited
+from regent_test.checks import require, until
+from regent_test.nodes import Node
+from unvisited import log_of, metric_of, unvisited
 
 
 def prepare(site, listed, *settings):
@@ -130,7 +131,7 @@ def restored_site(options):
 def months_or_minutes(options):
     """archive-keep=3m is refused where an operator gives it, but not in the cluster file that regent join 0.4.0 has stored."""
     folder, advice = fresh_folder(options, "months_or_minutes"), "write 90d for three months, or 180s"
-    with HealingNode(options.binary, folder, "n1", (f"--member-file-dir={folder}/system",)) as node:
+    with Node(options.binary, folder, "n1", (f"--member-file-dir={folder}/system",)) as node:
         command = [options.binary, "prepare", "shop-17", f"--nodes=127.0.0.1:{node.peer_port}", "archive-keep=1h30m"]
         text = subprocess.run(command, capture_output=True, text=True, check=True).stdout
         old = re.sub("archive-keep = .*", "archive-keep = 3m", text)
@@ -149,7 +150,7 @@ def months_or_minutes(options):
         node.stop()
         node.start(f"--join=@{folder}/file")
         node.settle()
-    with HealingNode(options.binary, folder, "new") as node:
+    with Node(options.binary, folder, "new") as node:
         node.start(f"--join=@{folder}/file")
         node.await_log(advice)
         require(node.process.wait(60) != 0, "a new node starts from the file")

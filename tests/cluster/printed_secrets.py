@@ -4,7 +4,8 @@ import socket
 from pathlib import Path
 
 from regent_test import ROOT
-from unvisited import require, unvisited
+from regent_test.checks import require
+from unvisited import unvisited
 
 FORMER_EXAMPLE = "00010203-04050607-08090a0b-0c0d0e0f-be45cb26"  # in the manual of 0.4.0
 KUBEADM_TOKEN = "abcdef.0123456789abcdef"  # from `kubeadm config print init-defaults`

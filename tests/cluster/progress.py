@@ -1,8 +1,9 @@
 """Checks what the status says while a node receives a store over a slow link."""
 import re
 
+from regent_test.checks import require
 from regent_test.clients import fetch
-from unvisited import page_of, require, row_of, status_of
+from unvisited import page_of, row_of, status_of
 
 WAITING_PAGE = "ETCD_LISTEN_METRICS_URLS=http://0.0.0.0:2381\n"
 PROGRESS = r": [\d.]+ [KM]iB of [\d.]+ MiB \(\d+%\) at [\d.]+ [KM]iB/s, about \d+[sm] left"

@@ -34,7 +34,7 @@ def two_lost(cluster, options):
         survivor, *victims = cluster.members
         client = survivor.client(timeout=30)
         for victim in victims:
-            victim.end("SIGKILL")
+            victim.stop()
         lost = time.monotonic()
         before = peak = resident_megabytes(survivor)
         said = []

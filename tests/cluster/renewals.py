@@ -1,13 +1,14 @@
 """A long apply neither delays the renewals of leases nor lets them expire."""
 import concurrent.futures
 import os
+import signal
 import time
 
 from disks import throttled_disk
 from heavy_commands import FLAGS, KEYS, LEASE, attempt, call, count_keys, fill, folder_of, log_in_without_root, wait
-from members import Cluster
+from regent_test.checks import require
 from regent_test.clients import text
-from unvisited import require
+from regent_test.clusters import Cluster
 
 PAUSE_SECONDS = 0.05
 RENEWALS_DURING_APPLY_MIN = 5
@@ -73,7 +74,7 @@ def renewals_beside_slow_reads(options):
             call(cluster.leader(), "kv/txn", success=[{"request_put": {"key": text(key), "value": text(os.urandom(300))}}
                                                       for key in keys[first:first + 1000]])
         for member in cluster.members:  # empties the caches
-            member.end("SIGTERM")
+            member.stop(signal.SIGTERM)
             member.start()
             cluster.await_serving()
         leader, follower = cluster.leader(), cluster.followers()[0]

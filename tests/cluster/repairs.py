@@ -7,7 +7,8 @@ from pathlib import Path
 from canaries import must_fail
 from damage import LOG, aside, cut, damage, empty, flip, zero
 from joining import etcdctl
-from unvisited import FAST, data_of, log_of, metric_of, require, unvisited
+from regent_test.checks import require
+from unvisited import FAST, data_of, log_of, metric_of, unvisited
 
 
 def copy_tree(source, target):

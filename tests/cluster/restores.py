@@ -6,9 +6,9 @@ import time
 from pathlib import Path
 
 from checked_files import write_checked
-from members import PATIENCE, Cluster
-from operators import regent
 from regent_test import ROOT, Failed
+from regent_test.clusters import PATIENCE, Cluster
+from regent_test.nodes import EXISTING
 
 OTHER_ORIGIN = "does not come from the same restore"
 RETRY_SECONDS = 2  # in which a refused member tries again
@@ -40,27 +40,27 @@ def expect_color(members, color):
 
 def backup_with(member, color):
     write(member, color)
-    return json.loads(regent(member, "backup", "--json"))["path"]
+    return json.loads(member.regent("backup", "--json"))["path"]
 
 
-def start(members, **how):
+def start(members, *flags):
     """Each start gets a new log, so that no check finds a line of an earlier one."""
     for member in members:
         if member.process is not None:
-            os.rename(f"{member.folder}/server.log", f"{member.folder}/server-{member.process.pid}.log")
-        member.start(**how)
+            os.rename(member.log, member.log.with_suffix(f".{member.process.pid}.log"))
+        member.start(*flags)
 
 
 def kill(members):
     for member in members:
-        member.end("SIGKILL")
+        member.stop()
 
 
 def restore(members, backup, initial=None):
     for member in members:
         member.wipe()
-        regent(member, "restore", backup, f"--name={member.name}", f"--initial-advertise-peer-urls={member.peer_url}",
-               f"--initial-cluster={initial or member.cluster.initial()}", "--initial-cluster-token=tests")
+        member.regent("restore", backup, f"--name={member.name}", f"--initial-advertise-peer-urls={member.peer_url}",
+               f"--initial-cluster={initial or member.cluster.initial()}")
 
 
 def grow(cluster):
@@ -68,7 +68,7 @@ def grow(cluster):
     client, added = cluster.members[0].client(timeout=20), cluster.add_member()
     if client.post("/v3/cluster/member/add", {"peerURLs": [added.peer_url]}) is None:
         raise Failed(f"{added.name} cannot be added: {client.error}")
-    start([added], state="existing")
+    start([added], EXISTING)
     cluster.await_serving()
     return added
 
@@ -76,14 +76,14 @@ def grow(cluster):
 def expect_running(members):
     for member in members:
         if not member.running():
-            raise Failed(f"{member.name} has ended with {member.process.returncode}: see {member.folder}/server.log")
+            raise Failed(f"{member.name} has ended with {member.process.returncode}: see {member.log}")
 
 
 def expect_refusals(members, outsider):
     """All `members` log that the origins differ, and continue. The `outsider` gets no quorum."""
     end = time.monotonic() + PATIENCE
     while True:
-        silent = [member.name for member in members if OTHER_ORIGIN not in Path(member.folder, "server.log").read_text()]
+        silent = [member.name for member in members if OTHER_ORIGIN not in member.log.read_text()]
         next_look = time.monotonic() + RETRY_SECONDS
         if found := outsider.client(timeout=RETRY_SECONDS).get("color"):
             raise Failed(f"{outsider.name} serves {found[0]} together with members of another origin")
@@ -102,17 +102,17 @@ def expect_exit(member, code, words):
         if member.client(timeout=1).put("color", "stray") is not None:
             raise Failed(f"{member.name} acknowledges a write, but must end with {code}")
         if time.monotonic() > end:
-            raise Failed(f"{member.name} still runs after {PATIENCE} s: see {member.folder}/server.log")
+            raise Failed(f"{member.name} still runs after {PATIENCE} s: see {member.log}")
         time.sleep(0.02)
     if member.process.returncode != code:
-        raise Failed(f"{member.name} ends with {member.process.returncode} instead of {code}: see {member.folder}/server.log")
+        raise Failed(f"{member.name} ends with {member.process.returncode} instead of {code}: see {member.log}")
     member.await_log(words)
 
 
 def to_format_1(members):
     """Rewrites the identity files as the release c97e74c wrote them after a restore: with a flag, and without an origin."""
     for member in members:
-        path = Path(member.folder, "data/member/identity")
+        path = Path(member.data, "member/identity")
         title, *lines = path.read_text().splitlines()
         kept = [line for line in lines if line.split()[0] in ("cluster", "node", "incarnation", "name", "complete")]
         write_checked(path, [title, "format 1", *kept, "restored 1"])
@@ -128,7 +128,7 @@ def force_restored(cluster, rewrite):
     expect_color(members, "green")
     kill(members)
     rewrite(members)  # c97e74c never changed the file
-    start([first], flags=["--force-new-cluster"])
+    start([first], "--force-new-cluster")
     expect_color([first], "green")
     write(first, "blue")
     start(others)
@@ -157,13 +157,13 @@ def restore_first_alone(cluster, backup):
     backup_with(second, "red")  # flushes the store, so that it remembers the first member after a kill
     kill(cluster.members)
     restore([first], backup, alone)
-    start([first], initial=alone)
+    start([first], "--initial-cluster=" + alone)
     expect_color([first], "green")
-    start([second], state="existing")
+    start([second], EXISTING)
     expect_refusals(cluster.members, outsider=second)
     write(first, "blue")
     kill([first])
-    start([first], initial=alone)
+    start([first], "--initial-cluster=" + alone)
     expect_refusals(cluster.members, outsider=second)
     expect_color([first], "blue")
     return "the restored member served, also after a restart, and the old one stayed out"
@@ -187,7 +187,7 @@ def restored_alone_twice(options):
         cluster.await_serving()
         second = grow(cluster)
         kill([second])
-        start([second], state="existing")
+        start([second], EXISTING)
         expect_color(cluster.members, "green")
         return restore_first_alone(cluster, backup)
 
@@ -203,7 +203,7 @@ def restored_twice(options):
         cluster.await_serving()
         for _ in range(50):  # the old log must be longer than the new one
             write(left_over, "red")
-        regent(left_over, "backup")  # flushes the store, so that it remembers the others after a kill
+        left_over.regent("backup")  # flushes the store, so that it remembers the others after a kill
         kill(members)
         restore(again, backup)
         start(again)
@@ -253,7 +253,7 @@ def empty_after_restored(options):
         start([first])
         first.await_log("waiting for a quorum")
         for state in ("new", "existing"):
-            start([second, third], state=state)
+            start([second, third], f"--initial-cluster-state={state}")
             for member in (second, third):
                 expect_exit(member, 1, "was restored from a backup")
         expect_running([first])
@@ -277,7 +277,7 @@ def empty_before_restored(options):
         expect_refusals(cluster.members, outsider=first)
         expect_color(empty, "red")
         kill(cluster.members)
-        start([first], flags=["--force-new-cluster"])
+        start([first], "--force-new-cluster")
         expect_color([first], "green")
     return "both sides refused each other and kept their data"
 
@@ -288,9 +288,9 @@ def forced_with_outdated_request(cluster, options):
     write(first, "green")
     revision = first.client().get("color")[2]
     kill(cluster.members)
-    request = Path(first.folder, "data/member/recover")
+    request = Path(first.data, "member/recover")
     write_checked(request, [f"regent recover at {int(time.time()) - 24 * 3600}"])
-    start([first], flags=["--force-new-cluster"])
+    start([first], "--force-new-cluster")
     first.await_log("an unfinished regent recover is not carried out")
     expect_color([first], "green")
     if request.exists():

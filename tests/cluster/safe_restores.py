@@ -12,10 +12,11 @@ from checked_files import read_checked, write_checked
 from mock_bucket import MockBucket
 from prepared import found, prepare, reinstall
 from regent_test import ROOT
+from regent_test.checks import require
 from regent_test.clients import text
 from scrub import await_scrub
 from space import small_disks
-from unvisited import data_of, require, status_of, unvisited
+from unvisited import data_of, status_of, unvisited
 
 BUCKET_ADDRESS = ("10.77.0.254", 9000)
 ASIDE = "--move-data-aside"

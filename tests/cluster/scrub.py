@@ -5,8 +5,9 @@ import re
 from checked_files import crc32c, read_checked
 from copies import LARGE, check_copied
 from damage import BLOBS, LOG, MEMBER_FILES, damage, delete, empty, flip, repaired_at, zero
+from regent_test.checks import require
 from repairs import await_repair
-from unvisited import data_of, id_of, log_of, metric_of, require, unvisited
+from unvisited import data_of, id_of, log_of, metric_of, unvisited
 
 SCRUB = "ETCD_SCRUB_INTERVAL=1s\n"
 CONSTANT_FILES = ["member/identity", "member/store-current", "mode", "fixtures/peer/key.pem"]

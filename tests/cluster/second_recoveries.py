@@ -7,8 +7,9 @@ import time
 from back_in_time import copy_disk, turn_back
 from failed_starts import ThinLink
 from histories import ELECTION_SECONDS, REMEMBERED_SECONDS, acknowledges, build_with_spares, has_key, others_of, replace_all_voters, voters_of
+from regent_test.checks import require
 from spares import copies_of, join_all, rows_of
-from unvisited import data_of, id_of, require, status_of, unvisited
+from unvisited import data_of, id_of, status_of, unvisited
 
 
 def recover(site, *machines):

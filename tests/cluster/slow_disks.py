@@ -9,11 +9,11 @@ import time
 from canaries import must_fail
 from disks import throttled_disk
 from load import Load
-from members import Cluster
 from regent_test import ROOT, Failed
+from regent_test.checks import require
 from regent_test.clients import fetch, plain, text
+from regent_test.clusters import Cluster
 from time_limits import allowed
-from unvisited import require
 from watches import Watcher, check_events
 
 PAUSE_SECONDS = 0.01

@@ -4,10 +4,10 @@ import contextlib
 import os
 import threading
 
-from members import Cluster
 from regent_test import ROOT
+from regent_test.checks import require
+from regent_test.clusters import Cluster
 from regent_test.ports import free_ports
-from unvisited import require
 
 DELAY_SECONDS = 0.3  # in each direction
 
@@ -43,7 +43,7 @@ def slow_link(options):
         threading.Thread(target=asyncio.run, args=[relay(ports, stop)]).start()
         try:
             for member in cluster.members:
-                member.start(flags=[f"--listen-peer-urls=https://127.0.0.1:{ports[member.peer_port]}"])
+                member.start(f"--listen-peer-urls=https://127.0.0.1:{ports[member.peer_port]}")
             cluster.await_serving()
             for member in cluster.members:
                 require(member.client().put("key", member.name), f"{member.name} accepts no write")

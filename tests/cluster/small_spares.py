@@ -4,8 +4,7 @@ import signal
 
 from grpc_frames import PUT, WATCH, GrpcConnection, field, framed
 from heavy_clients import VALUE, SmallMachines, metric
-from regent_test.healing_nodes import until
-from unvisited import require
+from regent_test.checks import require, until
 
 RANGE, DELETE_RANGE, TXN = (PUT.replace("Put", name) for name in ("Range", "DeleteRange", "Txn"))
 

@@ -6,9 +6,10 @@ import os
 import time
 
 from disks import fill
+from regent_test.checks import require
 from regent_test.clients import plain, text
 from regent_test.mounts import tmpfs
-from unvisited import alarms_of, log_of, require, row_of, status_of, unvisited
+from unvisited import alarms_of, log_of, row_of, status_of, unvisited
 
 QUOTA = "ETCD_QUOTA_BACKEND_BYTES=8000000\n"
 DISK_MEGABYTES = 600

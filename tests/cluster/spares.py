@@ -13,12 +13,12 @@ from kubernetes import ApiServer, Objects
 from load import Load
 from machines import SOCKET, target_in
 from regent_test import ROOT
-from regent_test.healing_nodes import HealingNode, until
+from regent_test.checks import require, until
 from regent_test.mounts import tmpfs
-from unvisited import data_of, require, status_of, unvisited
+from regent_test.nodes import FAST_FLAGS, Node
+from unvisited import data_of, status_of, unvisited
 from watches import Watcher, check_events
 
-FAST_FLAGS = ("--election-timeout=500", "--heartbeat-interval=50")
 IN_ORDER = ("ready", "settling")
 
 
@@ -33,7 +33,7 @@ def changing_roles(options):
     os.makedirs(folder)
     with contextlib.ExitStack() as stack:
         first, second, third, spare, *newcomers = nodes = [
-            stack.enter_context(HealingNode(options.binary, folder, f"n{number}", FAST_FLAGS)) for number in range(1, 7)]
+            stack.enter_context(Node(options.binary, folder, f"n{number}", FAST_FLAGS)) for number in range(1, 7)]
         first.start()
         first.settle()
         first.regent("set", "standbys=0")

@@ -4,9 +4,9 @@ import os
 import socket
 import time
 
-from members import Cluster
 from regent_test import ROOT, Failed
 from regent_test.clients import fetch
+from regent_test.clusters import Cluster
 from regent_test.ports import free_ports
 from time_limits import allowed
 
@@ -24,21 +24,21 @@ def port_in_use(options):
             ports.append(metrics_port)  # etcd binds this port last, after writing data
         for port in ports:
             with socket.create_server(("127.0.0.1", port)):
-                alone.start(flags=[metrics])
+                alone.start(metrics)
                 if alone.process.wait(20) == 0:
                     raise Failed(f"a start with port {port} in use exits without an error")
             if f"127.0.0.1:{port}" not in alone.logged():
                 raise Failed(f"the log does not name the port in use, {port}")
-            if os.path.exists(os.path.join(alone.folder, "data")):
-                raise Failed(f"a start with port {port} in use leaves {os.listdir(alone.folder + '/data')} in the data directory")
+            if os.path.exists(alone.data):
+                raise Failed(f"a start with port {port} in use leaves {os.listdir(alone.data)} in the data directory")
         corrected = f"{alone.name}={alone.peer_url}"
-        alone.start(initial=corrected, flags=[metrics])
+        alone.start("--initial-cluster=" + corrected, metrics)
         cluster.await_serving([alone])
         if options.server == "etcd":
             return "two ports, nothing written"
         if "--initial-cluster is ignored" in alone.logged():
             raise Failed("the log warns although the command line matches the data")
-        alone.end("SIGKILL")
+        alone.stop()
         alone.start()
         cluster.await_serving([alone])
         warning = next((line for line in alone.logged().splitlines() if "--initial-cluster is ignored" in line), "")
@@ -138,9 +138,9 @@ def start_alone(cluster, options):
     await_silence(cluster)
     seen = alone.client().post("/v3/kv/range", {"key": "Y29sb3I=", "serializable": True})
     for member in cluster.members:
-        member.end("SIGKILL")
+        member.stop()
     started = len(alone.logged())
-    alone.start(flags=flags)
+    alone.start(*flags)
     await_metrics(metrics_port)
     with concurrent.futures.ThreadPoolExecutor() as pool:  # some pages and reads wait for their timeout
         pages = pool.submit(check_pages, metrics_port)
@@ -159,7 +159,7 @@ def start_alone(cluster, options):
     cluster.await_serving()
     if options.server == "regent":
         now = len(alone.logged())
-        second.end("SIGKILL")
-        third.end("SIGKILL")
+        second.stop()
+        third.stop()
         await_line(alone, "waiting for a quorum: m2 and m3 do not answer", now)
     return f"{len(ALONE)} pages, reads of its own state, and a quorum later"

@@ -9,9 +9,10 @@ from pathlib import Path
 
 from damage import LOG, damage, zero
 from disks import fill
+from regent_test.checks import require
 from regent_test.clients import text
 from regent_test.mounts import mounted
-from unvisited import alarms_of, data_of, id_of, log_of, require, row_of, status_of, unvisited
+from unvisited import alarms_of, data_of, id_of, log_of, row_of, status_of, unvisited
 
 LATE_NOTICE = "ETCD_ELECTION_TIMEOUT=2000\nETCD_HEARTBEAT_INTERVAL=100\n"  # a failed machine counts as able for 6 s
 

@@ -87,7 +87,7 @@ def lose(cluster, leader, how):
 
 
 def bring_back(cluster, member):
-    member.end("SIGKILL")
+    member.stop()
     member.start()
     cluster.await_serving([member])
 

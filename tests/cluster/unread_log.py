@@ -8,10 +8,10 @@ import signal
 from pathlib import Path
 
 from heavy_commands import folder_of, metric
-from members import Cluster
 from regent_test import Failed
+from regent_test.checks import require
+from regent_test.clusters import Cluster
 from slow_disks import wait
-from unvisited import require
 
 LOGS_EACH_REQUEST = "--warning-unary-request-duration=1ns"
 DROPPED = "regent_log_lines_dropped_total"
@@ -21,12 +21,12 @@ class Pipe(contextlib.AbstractContextManager):
     """Becomes the stderr of the member's next processes."""
 
     def __init__(self, member):
-        path, launcher = Path(member.folder, "stderr"), Path(member.folder, "launcher")
+        path, launcher = Path(f"{member.data}-stderr"), Path(f"{member.data}-launcher")
         os.mkfifo(path)
         self.descriptor, self.text = os.open(path, os.O_RDWR | os.O_NONBLOCK), ""
-        launcher.write_text(f'#!/bin/sh\nexec {shlex.quote(member.binary)} "$@" 2>{shlex.quote(str(path))}\n')
+        launcher.write_text(f'#!/bin/sh\nexec {shlex.quote(member.program)} "$@" 2>{shlex.quote(str(path))}\n')
         launcher.chmod(0o755)
-        member.binary = str(launcher)
+        member.program = str(launcher)
 
     def __exit__(self, *unused):
         os.close(self.descriptor)
@@ -57,12 +57,12 @@ def log_until_lines_are_dropped(member):
 def unread_stderr(options):
     with Cluster(options.binary, folder_of(options, "unread_stderr"), 3) as cluster:
         leader, (victim, other) = cluster.leader(), cluster.followers()
-        victim.end("SIGTERM")
+        victim.stop(signal.SIGTERM)
         with Pipe(victim) as pipe:
-            victim.start(flags=[LOGS_EACH_REQUEST])
+            victim.start(LOGS_EACH_REQUEST)
             cluster.await_serving()
             pipe.fill()
-            leader.end()
+            leader.stop()
             wait(lambda: other.client(timeout=2).put("after", "the loss") is not None, "a write without the former leader")
 
             log_until_lines_are_dropped(victim)
@@ -71,14 +71,14 @@ def unread_stderr(options):
             require(reported == metric(victim, DROPPED), f"the log reports {reported} dropped lines, and the metric {metric(victim, DROPPED)}")
 
             pipe.fill()
-            code = victim.end("SIGTERM")
+            code = victim.stop(signal.SIGTERM)
             require(code == -signal.SIGTERM, f"with a full pipe, SIGTERM ends the member with {code}")
 
             pipe.read()
             victim.start()
             cluster.await_serving([victim])
-            victim.end("SIGTERM")
-            other.end("SIGTERM")
+            victim.stop(signal.SIGTERM)
+            other.stop(signal.SIGTERM)
             last = [json.loads(log.splitlines()[-1])["msg"] for log in (pipe.read(), other.logged())]
             require(last[0] == last[1], f"a pipe and a file end with different lines: {last}")
     return f"{reported} lines dropped"

@@ -8,16 +8,12 @@ from pathlib import Path
 from machines import Machines, SocketClient, target_in
 from network import ip
 from regent_test import Failed
+from regent_test.checks import require
 from regent_test.clients import NO_ANSWER, plain, text
 from time_limits import allowed
 
 FAST = "ETCD_ELECTION_TIMEOUT=500\nETCD_HEARTBEAT_INTERVAL=50\n"
 WHOLE_SECONDS_MAX = 60
-
-
-def require(holds, what):
-    if not holds:
-        raise Failed(what)
 
 
 def data_of(machine):

@@ -6,8 +6,8 @@ import subprocess
 import time
 
 from load import Load
-from members import Cluster
 from regent_test import ROOT, Failed
+from regent_test.clusters import Cluster
 from regent_test.releases import RAISING, last_release
 from time_limits import allowed
 
@@ -36,10 +36,10 @@ def check_writes(load):
 def restart_with(member, program):
     """Stops the member as an operator does, starts the program on its data directory, and waits until the member is in
     sync: a linearizable read waits for all earlier writes."""
-    status = member.end("SIGTERM")
+    status = member.stop(signal.SIGTERM)
     if status != -signal.SIGTERM:  # like etcd, a member that has stopped in order ends by the signal
-        raise Failed(f"{member.name} exits with {status} after SIGTERM: see {member.folder}/server.log")
-    member.binary = program
+        raise Failed(f"{member.name} exits with {status} after SIGTERM: see {member.log}")
+    member.program = program
     member.start()
     member.cluster.await_serving([member])
     time.sleep(1)  # under load
@@ -47,7 +47,7 @@ def restart_with(member, program):
 
 def finish_upgrade(cluster, program):
     raises = sum(member.logged().count(RAISING) for member in cluster.members)
-    subprocess.run([program, "set", "upgrade=finish", f"--data-dir={cluster.members[0].folder}/data"], check=True, capture_output=True)
+    subprocess.run([program, "set", "upgrade=finish", f"--data-dir={cluster.members[0].data}"], check=True, capture_output=True)
     end = time.monotonic() + PATIENCE
     while sum(member.logged().count(RAISING) for member in cluster.members) == raises:
         if time.monotonic() > end:
@@ -60,17 +60,17 @@ def check_refused(victim, older):
     """Starts the older program on the member's data. It must say why it cannot run, and serve no client. Then the member returns
     to its own program."""
     since = len(victim.logged())
-    newer, victim.binary = victim.binary, older
+    newer, victim.program = victim.program, older
     victim.start()
     end = time.monotonic() + PATIENCE
     while not TOO_OLD.search(victim.logged()[since:]):
         if time.monotonic() > end:
-            raise Failed(f"the older program runs on data with a newer command format: see {victim.folder}/server.log")
+            raise Failed(f"the older program runs on data with a newer command format: see {victim.log}")
         time.sleep(0.05)
     if victim.client(timeout=10).put("older", "value") is not None:
         raise Failed("the older program accepts writes for a cluster with a newer command format")
-    victim.end("SIGKILL")
-    victim.binary = newer
+    victim.stop()
+    victim.program = newer
     victim.start()
     victim.cluster.await_serving([victim])
 
@@ -85,8 +85,8 @@ def static_cluster(options):
                 for member in cluster.members:
                     restart_with(member, program)
             finish_upgrade(cluster, options.binary)
-            for ending in "SIGKILL", "SIGTERM":
+            for ending in signal.SIGKILL, signal.SIGTERM:
                 victim = cluster.followers()[0]
-                victim.end(ending)
+                victim.stop(ending)
                 check_refused(victim, older)
         return f"writes paused {check_writes(load):.1f} s at most; {load}"

@@ -8,8 +8,8 @@ import threading
 import zlib
 
 from regent_test import processes, programs
+from regent_test.checks import require
 from regent_test.clients import plain
-from unvisited import require
 
 RESUMABLE = re.compile(r"watch was canceled \(etcdserver: no leader\)|^Error: .*(deadline exceeded|connect)", re.M)  # or no server at first
 

@@ -19,11 +19,12 @@ from kubernetes import ApiServer, Objects
 from load import Load
 from power import disk_of
 from regent_test import Failed
+from regent_test.checks import require, until
 from regent_test.clients import text
-from regent_test.healing_nodes import HealingNode, until
+from regent_test.nodes import Node
 from regent_test.ports import free_ports
 from space import small_disks
-from unvisited import require, status_of, unvisited
+from unvisited import status_of, unvisited
 from watches import Watcher, check_events
 from year_events import EVENTS, Year, choose_events
 from year_resources import check_use, measure_use
@@ -77,7 +78,7 @@ def check_archive(site, program):
     """A restored node has the users, and all keys with their values, revisions and leases."""
     revision = site.await_archive()
     expected = site.call(site.members[0], "kv/range", revision=revision, **ALL_KEYS)["kvs"]
-    with HealingNode(program, site.folder, "restored") as node:
+    with Node(program, site.folder, "restored") as node:
         node.regent("restore", str(site.site_file), f"--revision={revision}", "--self-healing", "--name=restored",
                     f"--initial-advertise-peer-urls=https://127.0.0.1:{node.peer_port}")
         node.start()

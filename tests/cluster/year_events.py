@@ -18,8 +18,9 @@ from half_broken import LARGE, send_single_packets
 from lost_logs import lose_segments
 from network import NOBODY, ip
 from power import disk_of
+from regent_test.checks import require
 from space import boot_with_full_disk, fill_quota, free_quota, full, write_until_refused
-from unvisited import data_of, log_of, require, status_of
+from unvisited import data_of, log_of, status_of
 from year_site import NODES
 
 WITH_DATA = ("leader", "voter", "standby")

@@ -11,8 +11,7 @@ from pathlib import Path
 
 from canaries import must_fail
 from power import disk_of
-from regent_test.healing_nodes import until
-from unvisited import require
+from regent_test.checks import require, until
 
 GROWTH_MAX = 0.1
 LOG_BYTES_MAX = 4 * (64 << 20)  # two segments in use, and two to recycle

@@ -10,11 +10,12 @@ from damage import MEMBER_FILES
 from machines import SOCKET
 from power import PoweredSite
 from prepared import prepare
+from regent_test.checks import require
 from regent_test.clients import text
 from regent_test.mounts import mounted
 from scrub import content_of
 from spares import IN_ORDER, write_pressure
-from unvisited import FAST, data_of, require, status_of
+from unvisited import FAST, data_of, status_of
 
 NODES, COPIES = 7, 5
 PASSWORD = "password"

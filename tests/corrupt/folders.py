@@ -3,7 +3,7 @@ import os
 import shutil
 import struct
 
-from harness import Loss, Server, Writers, verify
+from harness import Loss, Writers, crash_node, start_server, stop_server, verify
 from regent_test import Failed
 
 SECTOR, PAGE = 512, 4096
@@ -17,16 +17,16 @@ class Folder:
         self.folder, self.original = folder, os.path.join(folder, "original")
         self.record = os.path.join(folder, "record.txt")
         # All starts use the same addresses, because the member id depends on them.
-        self.server = Server(binary, self.original, os.path.join(folder, "server.log"))
-        self.server.start()
+        self.server = crash_node(binary, self.original, os.path.join(folder, "server.log"))
+        start_server(self.server)
         writers = Writers(self.server.endpoint, self.record, "data", count=16)
         writers.wait_for(1500)
         writers.process.terminate()
         writers.process.communicate()
-        self.server.stop()
+        stop_server(self.server)
         # Start it a second time: now the store has table files, and the log continues after them.
-        self.server.start()
-        self.server.stop()
+        start_server(self.server)
+        stop_server(self.server)
 
     def copy(self):
         place = os.path.join(self.folder, "damaged")
@@ -36,20 +36,20 @@ class Folder:
 
     def start(self, place):
         """Starts the server on the directory. Returns None, or the exit code of a server that did not start."""
-        self.server.data_folder = place
-        open(self.server.log_path, "w").close()
+        self.server.data = place
+        open(self.server.log, "w").close()
         try:
-            self.server.start(seconds=NO_START_SECONDS)
+            start_server(self.server, seconds=NO_START_SECONDS)
         except Failed:
             code = self.server.process.poll()
-            self.server.stop()
+            stop_server(self.server)
             if code is None:
                 raise Loss(f"the start neither succeeds nor ends: {self.server.log_tail()}") from None
             return code
         return None
 
     def log_text(self):
-        with open(self.server.log_path, errors="replace") as log:
+        with open(self.server.log, errors="replace") as log:
             return log.read()
 
     def verify(self):

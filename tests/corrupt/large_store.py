@@ -8,7 +8,7 @@ import time
 
 import folders
 from full_disk import call, expect
-from harness import Loss, Server
+from harness import Loss, crash_node, start_server, stop_server
 from regent_test import Failed, programs
 from regent_test.clients import text
 
@@ -27,7 +27,7 @@ def fill(server, seed):
                                  "value": text(chance.randbytes(VALUE_BYTES))}}
                 for _ in range(KEYS_PER_TXN)]
         expect(call(server, "kv/txn", {"success": puts}, seconds=60), "filling the store")
-        first = first or tables(server.data_folder)
+        first = first or tables(server.data)
     deadline = time.monotonic() + 300
     while os.path.exists(first[0]):
         if time.monotonic() > deadline:
@@ -41,33 +41,33 @@ def run(*command):
 
 def damaged_table(folder, options):
     original, data, backups = (os.path.join(folder, name) for name in ("original", "data", "backups"))
-    server = Server(options.server, original, os.path.join(folder, "server.log"))
+    server = crash_node(options.server, original, os.path.join(folder, "server.log"))
     etcdctl = [programs.tool("etcdctl"), "--endpoints", server.endpoint, "--command-timeout=120s"]
     scans = (["get", "k", "--prefix", "--keys-only"], ["del", "k", "--prefix"],
              ["snapshot", "save", os.path.join(folder, "snapshot")])
     try:
-        server.start()
+        start_server(server)
         fill(server, options.seed)
-        server.stop()
+        stop_server(server)
         folders.flip(tables(original)[1], 100)
         name = os.path.basename(tables(original)[1])
-        server.data_folder = data
+        server.data = data
         for scan in scans:
             shutil.rmtree(data, ignore_errors=True)
             shutil.copytree(original, data)
-            os.remove(server.log_path)
-            server.start()
+            os.remove(server.log)
+            start_server(server)
             with subprocess.Popen(etcdctl + scan, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as client:
                 while client.poll() is None and server.process.poll() is None:
                     time.sleep(0.05)
                 client.kill()  # it would wait for the server to return
-            server.stop()
-            with open(server.log_path, errors="replace") as log:
+            stop_server(server)
+            with open(server.log, errors="replace") as log:
                 if client.returncode == 0 or name not in log.read():
                     raise Loss(f"{scan[0]} ends with {client.returncode}, and must fail with {name} in the log")
         os.mkdir(backups)
         server.flags = ["--backup-dir", backups]
-        server.start()
+        start_server(server)
         backup = run(options.server, "backup", "--data-dir", data)
         if backup.returncode != 0:
             raise Failed(f"no backup was made: {backup.stderr}")
@@ -75,5 +75,5 @@ def damaged_table(folder, options):
         if restore.returncode == 0 or name not in restore.stderr:
             raise Loss(f"the restore of a damaged backup ends with {restore.returncode}: {restore.stderr}")
     finally:
-        server.stop()
+        stop_server(server)
     return f"a list, a delete, a snapshot and a restore fail and name {name}"

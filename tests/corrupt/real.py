@@ -4,7 +4,7 @@ import re
 import subprocess
 
 import folders
-from harness import Loss, Writers
+from harness import Loss, Writers, stop_server
 from regent_test import Failed
 
 PLACED = r"%s at offset %s, index \d+"
@@ -15,7 +15,7 @@ def refused(place, base, pattern):
     before = folders.digest(place)
     code = base.start(place)
     if code is None:
-        base.server.stop()
+        stop_server(base.server)
         raise Loss("the damaged folder was served")
     if code != 1:
         raise Loss(f"exit code {code}: {base.server.log_tail()}")
@@ -36,7 +36,7 @@ def served(place, base, words=""):
         if words and words not in base.log_text():
             raise Loss(f"no {words!r} in the log")
     finally:
-        base.server.stop()
+        stop_server(base.server)
     return words or "served"
 
 
@@ -170,7 +170,6 @@ def store_table(place, base):
             if "another value" in str(loss) or "its revision is" in str(loss) or ": lost" in str(loss):
                 raise
         code = base.server.process.wait(20)
-        base.server.process = None
     if code == 0 or not re.search("the store.*(cannot be read|cannot be opened|failed)", base.log_text()):
         raise Loss(f"exit code {code}: {base.server.log_tail()}")
     return f"exit code {code}: " + re.search("the store.*(cannot be read|cannot be opened|failed).{0,60}", base.log_text()).group(0)
@@ -201,7 +200,7 @@ def real_server(folder, options):
             print(f"  {damage.__name__}: {words.replace(folder, '')[:150]}", flush=True)
         canaries(base)
     finally:
-        base.server.stop()
+        stop_server(base.server)
     return f"{len(DAMAGES)} damages, 2 planted faults found"
 
 
@@ -263,7 +262,7 @@ def leftovers(folder, options):
                     raise Loss(f"{kind} {names}: {failure}") from None
             starts += new_folder(base, kind, content)
     finally:
-        base.server.stop()
+        stop_server(base.server)
     return f"{len(LEFTOVERS)} names, 3 contents, {starts} starts"
 
 
@@ -276,7 +275,7 @@ def new_folder(base, kind, content):
     code = base.start(place)
     if code is not None:
         raise Loss(f"{kind} leftovers in a new folder: exit code {code}; {base.server.log_tail()}")
-    base.server.stop()
+    stop_server(base.server)
     return 1
 
 

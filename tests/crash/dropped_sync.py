@@ -4,7 +4,7 @@ import random
 import signal
 import subprocess
 
-from harness import Loss, Server, Writers, highest_revision, tool, verify
+from harness import Loss, Writers, crash_node, error_lines, highest_revision, start_server, stop_server, tool, verify
 from regent_test import Failed
 
 
@@ -50,7 +50,7 @@ def run(folder, binary, losses, writes_min, seed, sync):
     """`sync` is posix, ext4 or lie. Returns the counters; raises Loss if acknowledged data was lost."""
     chance = random.Random(seed)
     disk = DropFileSystem(os.path.join(folder, "backing"), os.path.join(folder, "mounted"), sync)
-    server = Server(binary, os.path.join(disk.mountpoint, "data"), os.path.join(folder, "server.log"))
+    server = crash_node(binary, os.path.join(disk.mountpoint, "data"), os.path.join(folder, "server.log"))
     counted = {"losses": 0, "acknowledged": 0, "unsynced files": 0, "unsynced names": 0}
     highest, record = 0, None
     try:
@@ -59,8 +59,8 @@ def run(folder, binary, losses, writes_min, seed, sync):
             revision = start(server, loss)
             if revision < highest:
                 raise Loss(f"after power loss {loss}: revision {revision}, acknowledged were up to {highest}")
-            if server.error_lines():
-                raise Failed(f"errors at the start after power loss {loss}: {server.error_lines()[:3]}")
+            if error_lines(server):
+                raise Failed(f"errors at the start after power loss {loss}: {error_lines(server)[:3]}")
             if record is not None:
                 verify(server.endpoint, record, before)
             if loss == losses:
@@ -79,7 +79,7 @@ def run(folder, binary, losses, writes_min, seed, sync):
             counted["unsynced names"] += names
             disk.mount(seed + loss + 1)
     finally:
-        server.stop()
+        stop_server(server)
         disk.unmount()
     for name in ("acknowledged", "unsynced files"):
         if counted[name] == 0:
@@ -90,7 +90,7 @@ def run(folder, binary, losses, writes_min, seed, sync):
 def start(server, loss):
     """Starts the server. After a power failure, a server that does not start has lost its data."""
     try:
-        return server.start()
+        return start_server(server)
     except Failed as failure:
         raise (Loss(f"after power loss {loss}: {failure}") if loss > 0 else failure) from None
 

@@ -5,11 +5,10 @@ import re
 import signal
 import subprocess
 import time
+from pathlib import Path
 
 from regent_test import ROOT, Failed, processes
-from regent_test.ports import free_ports
-from regent_test.server_process import ServerProcess
-
+from regent_test.nodes import Node
 
 
 class Loss(Failed):
@@ -26,63 +25,45 @@ def tool(name):
     raise Failed(f"{name} is not built")
 
 
-class Server(ServerProcess):
-    """One node. Ends only processes that it has started, by their id."""
+def crash_node(binary, data, log, wrapper=(), flags=()):
+    """A single member, with its data and its log at these paths."""
+    node = Node(binary, os.path.dirname(data), "crash", flags, healing=False, wrapper=wrapper)
+    node.data, node.log = data, Path(log)
+    return node
 
-    ERROR_LEVELS = {"error", "dpanic", "panic", "fatal"}
 
-    def __init__(self, binary, data_folder, log_path, wrapper=(), flags=()):
-        super().__init__("the server", log_path)
-        self.binary, self.data_folder, self.log_path = binary, data_folder, log_path
-        self.wrapper, self.flags = list(wrapper), list(flags)
-        self.client_port, self.peer_port = free_ports(2)
-        self.log_start = 0
+def start_server(server, seconds=60):
+    """Waits until the crash client is served, and returns the revision."""
+    server.start()
+    ready = subprocess.Popen([tool("crash_client"), "ready", "--endpoint", server.endpoint, "--seconds", str(seconds)],
+                             stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True, start_new_session=True)
+    while ready.poll() is None and server.running():
+        time.sleep(0.01)
+    if not server.running():  # nobody to wait for
+        ready.kill()
+    output, _ = ready.communicate()
+    if ready.returncode != 0:
+        raise Failed(f"the server did not start; the end of {server.log}:\n{server.log_tail()}")
+    return int(output)
 
-    @property
-    def endpoint(self):
-        return f"127.0.0.1:{self.client_port}"
 
-    def command(self):
-        client, peer = f"http://{self.endpoint}", f"http://127.0.0.1:{self.peer_port}"
-        return [self.binary, "--name=crash", f"--data-dir={self.data_folder}", f"--listen-client-urls={client}",
-                f"--advertise-client-urls={client}", f"--listen-peer-urls={peer}",
-                f"--initial-advertise-peer-urls={peer}", f"--initial-cluster=crash={peer}"] + self.flags
+def stop_server(server):
+    processes.stop(server.process, signal.SIGTERM, 20)
 
-    def start(self, seconds=60):
-        self.log_start = os.path.getsize(self.log_path) if os.path.exists(self.log_path) else 0
-        self.spawn(self.wrapper + self.command())
-        ready = subprocess.Popen([tool("crash_client"), "ready", "--endpoint", self.endpoint, "--seconds", str(seconds)],
-                                 stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True, start_new_session=True)
-        while ready.poll() is None and self.process.poll() is None:
-            time.sleep(0.01)
-        if self.process.poll() is not None:  # nobody to wait for
-            ready.kill()
-        output, _ = ready.communicate()
-        if ready.returncode != 0:
-            raise Failed(f"the server did not start; the end of {self.log_path}:\n{self.log_tail()}")
-        return int(output)
 
-    def kill(self):
-        super().kill()
-        self.process = None
-
-    def stop(self):
-        processes.stop(self.process, signal.SIGTERM, 20)
-        self.process = None
-
-    def error_lines(self):
-        """Log lines of level error and above since the last start."""
-        found = []
-        with open(self.log_path, errors="replace") as log:
-            log.seek(self.log_start)
-            for line in log:
-                try:
-                    level = json.loads(line).get("level", "")
-                except (ValueError, AttributeError):
-                    level = "fatal" if re.match(r"(F\d{4}|terminate called|panic:|==\d+==ERROR)", line) else ""
-                if level in self.ERROR_LEVELS:
-                    found.append(line.strip())
-        return found
+def error_lines(server):
+    """Log lines of level error and above since the last start."""
+    found = []
+    with open(server.log, errors="replace") as log:
+        log.seek(server.log_start)
+        for line in log:
+            try:
+                level = json.loads(line).get("level", "")
+            except (ValueError, AttributeError):
+                level = "fatal" if re.match(r"(F\d{4}|terminate called|panic:|==\d+==ERROR)", line) else ""
+            if level in ("error", "dpanic", "panic", "fatal"):
+                found.append(line.strip())
+    return found
 
 
 def client(verb, endpoint, *arguments):

@@ -5,7 +5,7 @@ import signal
 import subprocess
 import time
 
-from harness import Loss, Server, Writers, highest_revision, verify
+from harness import Loss, Writers, crash_node, highest_revision, start_server, stop_server, verify
 from regent_test import Failed, processes
 
 STEP_SECONDS = 0.010
@@ -17,12 +17,12 @@ class Cycle:
 
     def __init__(self, folder, binary):
         self.folder = folder
-        self.server = Server(binary, os.path.join(folder, "data"), os.path.join(folder, "server.log"))
+        self.server = crash_node(binary, os.path.join(folder, "data"), os.path.join(folder, "server.log"))
         self.records = []
 
     def launch(self):
         """Starts the process without waiting until it is ready."""
-        self.server.spawn(self.server.command())
+        self.server.start()
 
     def signal_after(self, seconds, number, where):
         """Signals the process after a delay and checks how it ends, in bounded time. `where` describes its phase."""
@@ -36,14 +36,13 @@ class Cycle:
         finally:
             if process.poll() is None:
                 self.server.kill()
-        self.server.process = None
         if code not in (-signal.SIGTERM, -signal.SIGKILL):
             raise Loss(f"{signal.Signals(number).name} {seconds * 1000:.0f} ms into the {where}: ended with {code}; "
                        f"{self.server.log_tail()}")
 
     def come_up(self, write):
         """Starts the server completely and checks all acknowledged writes; may write more. The server keeps running."""
-        self.server.start()
+        start_server(self.server)
         for record in self.records[-3:]:
             verify(self.server.endpoint, record, 0)
         if not write:
@@ -110,7 +109,7 @@ def start_stop(folder, options):
             verify(old.server.endpoint, record, 0)
             old.signal_after(0, signal.SIGTERM, "last run")
     finally:
-        old.server.stop()
+        stop_server(old.server)
     if min(counted.values()) == 0:
         raise Failed(f"some combination never occurred: {counted}")
     return (f"{options.stops} times, a start takes {start_seconds * 1000:.0f} ms, a stop {stop_seconds * 1000:.0f} ms: "
@@ -151,7 +150,7 @@ def start_stop_canary(folder, options):
     except Loss:
         found += 1
     finally:
-        forgetful.server.stop()
+        stop_server(forgetful.server)
     if found != 2:
         raise Failed(f"{found} of 2 planted faults found")
     return "2 planted faults found"

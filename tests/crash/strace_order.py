@@ -9,7 +9,7 @@ import signal
 import subprocess
 import time
 
-from harness import Loss, Server, client
+from harness import Loss, client, crash_node, start_server, stop_server
 from regent_test import Failed
 
 CALLS = "write,pwrite64,writev,pwritev,pwritev2,fdatasync,fsync,sync_file_range,sendmsg,sendto,sendmmsg"
@@ -73,11 +73,11 @@ def trace(folder, binary, puts, flags=()):
     """Runs a node under strace and sends `puts` puts. Returns the lines of the trace and the values."""
     os.makedirs(folder, exist_ok=True)
     path = os.path.join(folder, "strace.txt")
-    server = Server(binary, os.path.join(folder, "data"), os.path.join(folder, "server.log"),
+    server = crash_node(binary, os.path.join(folder, "data"), os.path.join(folder, "server.log"),
                     wrapper=["strace", "-f", "-y", "-s", "8192", "-e", f"trace={CALLS}", "-o", path],
                     flags=flags)
     try:
-        server.start(seconds=120)
+        start_server(server, seconds=120)
         result = client("sequence", server.endpoint, "--values", str(puts), "--prefix", "order")
         if result.returncode != 0:
             raise Failed(f"puts under strace: {result.stderr}")
@@ -98,7 +98,7 @@ def stop_traced(server):
     end = time.monotonic() + 30
     while server.process.poll() is None and time.monotonic() < end:
         time.sleep(0.05)
-    server.stop()
+    stop_server(server)
 
 
 def syncs(lines):

@@ -6,7 +6,9 @@ import subprocess
 from pathlib import Path
 
 from regent_test import programs
-from regent_test.healing_nodes import PATIENCE_SECONDS, HealingNode, form_cluster, until
+from regent_test.checks import PATIENCE_SECONDS, until
+from regent_test.clusters import form_cluster
+from regent_test.nodes import Node
 from regent_test.object_stores import MinIO
 from terminal import Dialog
 
@@ -14,7 +16,7 @@ GREEN = r"\x1b\[1;32m"
 
 
 def status_on_a_terminal(program, folder):
-    with HealingNode(program, folder, "a") as a, HealingNode(program, folder, "b") as b, HealingNode(program, folder, "c") as c:
+    with Node(program, folder, "a") as a, Node(program, folder, "b") as b, Node(program, folder, "c") as c:
         form_cluster([a, b, c])
         a.regent("status", "--wait=ha")
         status = [program, "--data-dir", a.data, "status"]
@@ -42,7 +44,7 @@ def a_leftover_directory_hides_no_service(program, folder):
         assert done.stdout, done.stderr
         return json.loads(done.stdout)["members"][0]["name"]
 
-    with HealingNode(program, folder, "service") as service, HealingNode(program, folder, "default.etcd") as local:
+    with Node(program, folder, "service") as service, Node(program, folder, "default.etcd") as local:
         for node in service, local:
             node.start()
             node.settle()
@@ -53,8 +55,8 @@ def a_leftover_directory_hides_no_service(program, folder):
 
 def listings_and_strict_status(program, folder):
     """All commands go through a spare."""
-    with (MinIO(folder / "s3") as store, HealingNode(program, folder, "a", ["--memory-bytes=1GiB"]) as a, HealingNode(program, folder, "b") as b,
-          HealingNode(program, folder, "c") as c, HealingNode(program, folder, "d") as spare):
+    with (MinIO(folder / "s3") as store, Node(program, folder, "a", ["--memory-bytes=1GiB"]) as a, Node(program, folder, "b") as b,
+          Node(program, folder, "c") as c, Node(program, folder, "d") as spare):
         form_cluster([a, b, c, spare])
         spare.regent("token", "revoke")
         secret = json.loads(spare.regent("token", "--ttl=30d", "--uses=2", "--json"))
@@ -89,7 +91,7 @@ def backup_into_any_directory(program, folder):
                               capture_output=True, text=True, check=True, timeout=PATIENCE_SECONDS)
         return done.stderr
 
-    with HealingNode(program, folder, "a") as node, HealingNode(program, folder, "restored") as restored:
+    with Node(program, folder, "a") as node, Node(program, folder, "restored") as restored:
         node.start()
         node.settle()
         assert "regent backup --to DIR" in node.run("backup")[1]
@@ -112,8 +114,8 @@ def backup_into_any_directory(program, folder):
 
 def backup_without_a_quorum(program, folder):
     (folder / "own").mkdir()
-    with (HealingNode(program, folder, "a", [f"--backup-dir={folder}/own"]) as a, HealingNode(program, folder, "b") as b,
-          HealingNode(program, folder, "c") as c):
+    with (Node(program, folder, "a", [f"--backup-dir={folder}/own"]) as a, Node(program, folder, "b") as b,
+          Node(program, folder, "c") as c):
         form_cluster([a, b, c])
         a.regent("status", "--wait=ha")
         assert "warning" not in a.regent("backup") + a.regent("backup", "--to", str(folder / "backups"))

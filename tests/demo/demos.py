@@ -9,8 +9,9 @@ import subprocess
 from pathlib import Path
 
 from regent_test import programs
+from regent_test.checks import PATIENCE_SECONDS, until
 from regent_test.clients import Client, Connection
-from regent_test.healing_nodes import PATIENCE_SECONDS, HealingNode, until
+from regent_test.nodes import Node
 from terminal import Dialog
 
 TUTORIAL = Path(__file__).resolve().parents[2] / "docs/start/tutorial.md"
@@ -107,11 +108,11 @@ def internet_sockets(demo):
 
 def demos_disturb_nothing(program, folder):
     """Two of them, beside a node that the environment names."""
-    with HealingNode(program, folder, "installed") as installed:
+    with Node(program, folder, "installed") as installed:
         installed.start()
         installed.settle()
         variables = {"ETCD_DATA_DIR": installed.data, "ETCD_JOIN": installed.token(), "ETCD_CONFIG_FILE": str(folder / "none"),
-                     "ETCD_CONTROL_SOCKET": installed.data + "/control.sock", "REGENT_RESTARTED": "1"}
+                     "ETCD_CONTROL_SOCKET": f"{installed.data}/control.sock", "REGENT_RESTARTED": "1"}
         with (Demo(program, folder / ("long, odd=" + "x" * 200), subprocess.DEVNULL, **variables) as one,
               Demo(program, folder / "other", subprocess.DEVNULL) as other):
             for demo in one, other:

@@ -14,8 +14,9 @@ import threading
 from pathlib import Path
 from unittest import mock
 
+from regent_test.checks import PATIENCE_SECONDS, until
 from regent_test.clients import text
-from regent_test.healing_nodes import PATIENCE_SECONDS, HealingNode, until
+from regent_test.nodes import Node
 from regent_test.object_stores import MinIO
 from terminal import Dialog
 
@@ -73,7 +74,7 @@ def report_has_no_secrets(program, folder):
              "--warning-unary-request-duration=1ns"]
     variables = dict.fromkeys(("ETCD_INITIAL_CLUSTER_TOKEN", "ETCD_DISCOVERY_PASSWORD", "ETCD_ROOT_PASSWORD", "AWS_SECRET_ACCESS_KEY"), SECRET)
     with (MinIO(folder / "s3") as store, proxy_to(store) as proxy, mock.patch.dict(os.environ, variables),
-          HealingNode(program, folder, "a", flags) as first, HealingNode(program, folder, "b", [*flags, "--log-format=console"]) as second):
+          Node(program, folder, "a", flags) as first, Node(program, folder, "b", [*flags, "--log-format=console"]) as second):
         first.start()
         first.settle()
         token = first.token()
@@ -107,7 +108,7 @@ def report_has_no_secrets(program, folder):
 
 
 def report_during_a_move(program, folder):
-    with HealingNode(program, folder, "source") as source, HealingNode(program, folder, "a", ["--warning-apply-duration=1ns"]) as node:
+    with Node(program, folder, "source") as source, Node(program, folder, "a", ["--warning-apply-duration=1ns"]) as node:
         for one in source, node:
             one.start()
             one.settle()
@@ -122,8 +123,8 @@ def report_during_a_move(program, folder):
 
 
 def report_of_broken_nodes(program, folder):
-    with (HealingNode(program, folder, "a") as a, HealingNode(program, folder, "b") as b, HealingNode(program, folder, "c") as c,
-          HealingNode(program, folder, "d") as spare, HealingNode(program, folder, "e") as late):
+    with (Node(program, folder, "a") as a, Node(program, folder, "b") as b, Node(program, folder, "c") as c,
+          Node(program, folder, "d") as spare, Node(program, folder, "e") as late):
         a.start()
         a.settle()
         a.regent("set", "standbys=0")
@@ -182,7 +183,7 @@ def report_limits(program, folder):
     assert files["log-1.jsonl"] == files["log-2.jsonl"] and "log-3.jsonl" not in files
     assert "newest" in files["log-1.jsonl"] and "too old" not in files["log-1.jsonl"]
     assert files["files.txt"].endswith("The list is incomplete.\n")
-    with HealingNode(program, folder, "a", ["--warning-apply-duration=1ns"]) as node:
+    with Node(program, folder, "a", ["--warning-apply-duration=1ns"]) as node:
         node.start()
         node.settle()
         until(lambda: node.client().put("k" * 2000, "") and os.path.getsize(node.log) > 256 << 10, "a long log", pause=0)

@@ -7,7 +7,7 @@ import subprocess
 import time
 
 from regent_test import Failed, processes
-from regent_test.healing_nodes import PATIENCE_SECONDS
+from regent_test.checks import PATIENCE_SECONDS
 
 
 class Dialog(contextlib.AbstractContextManager):

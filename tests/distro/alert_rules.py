@@ -1,8 +1,9 @@
 """Prometheus' own tool evaluates the alerts about the quorum, the archive, the witness, Kubernetes, a move and refusals for two members and a spare."""
 import json
 
-from hosts import ROOT, WORK, execute, require
+from hosts import ROOT, WORK
 from regent_test import Failed
+from regent_test.checks import output_of, require
 
 FOLDER = WORK / "alert_rules"
 PROMTOOL = FOLDER / "usr/bin/promtool"
@@ -50,8 +51,8 @@ def prepare_promtool():
     """Only unpacks the package, because installing it would start a server."""
     if not PROMTOOL.exists():
         FOLDER.mkdir(parents=True, exist_ok=True)
-        execute("apt-get", "download", "promtool" if execute("apt-cache", "madison", "^promtool$") else "prometheus", cwd=FOLDER)
-        execute("dpkg-deb", "--extract", next(FOLDER.glob("*.deb")), FOLDER)
+        output_of("apt-get", "download", "promtool" if output_of("apt-cache", "madison", "^promtool$") else "prometheus", cwd=FOLDER)
+        output_of("dpkg-deb", "--extract", next(FOLDER.glob("*.deb")), FOLDER)
 
 
 def rule_test(first, second, minutes, alert, spare=None):
@@ -70,7 +71,7 @@ def failures(rules):
     (FOLDER / "rules.yaml").write_text(rules)
     (FOLDER / "test.yaml").write_text(json.dumps({"rule_files": ["rules.yaml"], "tests": [rule_test(*case) for case in CASES]}))
     try:
-        execute(PROMTOOL, "test", "rules", FOLDER / "test.yaml")
+        output_of(PROMTOOL, "test", "rules", FOLDER / "test.yaml")
     except Failed as failure:
         return str(failure)
     return ""

@@ -10,7 +10,8 @@ import ssl
 import threading
 import time
 
-from hosts import eventually, require
+from hosts import eventually
+from regent_test.checks import require
 
 CLONE_NEWNET = 0x40000000
 PROXY_PORT = 7445

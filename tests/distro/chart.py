@@ -8,9 +8,10 @@ import threading
 import time
 
 from chart_values import released_chart
-from hosts import WORK, booted, eventually, execute, require, with_port
+from hosts import WORK, booted, eventually, with_port
 from kubelets import NEW, blocks, import_images, init, install_kubelets
 from regent_test import Failed
+from regent_test.checks import output_of, require
 from regent_test.object_stores import MinIO
 
 PEERS = ".store-peers.default.svc.cluster.local"
@@ -63,7 +64,7 @@ def prepare(host):
     configuration, begin, *_ = blocks("deploy/kubernetes.md", "Create a new cluster")
     host.write("/root/kubeadm.yaml", configuration)
     init(host, begin, NEW)
-    execute("ip", "route", "add", host.lan.pods, "via", host.address)
+    output_of("ip", "route", "add", host.lan.pods, "via", host.address)
     api = str(ipaddress.ip_network(host.lan.services)[1])
     host.run(f"ip address add {api} dev lo; "
              f"systemd-run --socket-property=ListenStream={with_port(api, 443)} /lib/systemd/systemd-socket-proxyd 127.0.0.1:6443")

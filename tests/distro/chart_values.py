@@ -5,8 +5,9 @@ import shutil
 import subprocess
 
 import certificates
-from hosts import ROOT, SHARE, WORK, eventually, execute, require
+from hosts import ROOT, SHARE, WORK, eventually
 from regent_test import Failed, processes
+from regent_test.checks import output_of, require
 from regent_test.releases import LAST_RELEASE
 
 CHART = ROOT / "deploy/helm/regent"
@@ -131,7 +132,7 @@ TYPED = [
 
 
 def render(*options, values=None, chart=CHART):
-    return execute(SHARE / "bin/helm", "template", "store", chart, "--values=-", *options, input=json.dumps({"tlsSecret": "own"} | (values or {})))
+    return output_of(SHARE / "bin/helm", "template", "store", chart, "--values=-", *options, input=json.dumps({"tlsSecret": "own"} | (values or {})))
 
 
 def renderings(settings, chart=CHART):
@@ -161,7 +162,7 @@ def serve(manifest, more_settings=""):
                                        "advertise-client-urls: https://localhost:2379\nself-healing: true\n")
     server = processes.start([PROGRAM, f"--config-file={pod}/settings.yaml"], pod / "log")
     try:
-        eventually(lambda: not processes.running(server) or execute("curl", "--fail", "--noproxy", "*", "http://127.0.0.1:2381/readyz"), "the server", 60)
+        eventually(lambda: not processes.running(server) or output_of("curl", "--fail", "--noproxy", "*", "http://127.0.0.1:2381/readyz"), "the server", 60)
         log = (pod / "log").read_text()
         require(processes.running(server) and not re.search("unknown key|ignored the", log), f"the server does not take the settings:\n{log[:3000]}")
         return log
@@ -214,7 +215,7 @@ def every_flag_works(chart=CHART):
     """Each gets its default, as the program prints it. The others belong to the chart, or have no key and no effect."""
     others = ("name|data-dir|control-socket|listen-(client|metrics|peer)-urls|.*advertise-.*|(cert|key|trusted-ca)-file|client-cert-auth|.*crl-file|"
               "initial-cluster|join|config-file|version|raft-.*|discovery-(?!srv).*")
-    listed = re.findall(r"^\| `--([\w-]+)` \| `?(.*?)`? \|", execute(PROGRAM, "--help-markdown"), re.M)
+    listed = re.findall(r"^\| `--([\w-]+)` \| `?(.*?)`? \|", output_of(PROGRAM, "--help-markdown"), re.M)
     settings = {name: int(value) if value.isdigit() else value for name, value in listed if not re.fullmatch(others, name)}
     settings["backup-dir"] = str(FOLDER)
     require(len(settings) > 90, f"only {len(settings)} flags were found")

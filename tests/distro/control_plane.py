@@ -3,8 +3,9 @@ import json
 import shutil
 
 from from_kine import OBJECTS
-from hosts import ROOT, eventually, require
+from hosts import ROOT, eventually
 from kubelets import NEW
+from regent_test.checks import require
 
 KUBEADM = """apiVersion: kubeadm.k8s.io/v1beta4
 kind: ClusterConfiguration

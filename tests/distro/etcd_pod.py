@@ -3,9 +3,10 @@ import re
 import tempfile
 from pathlib import Path
 
-from hosts import ROOT, SHARE, booted, eventually, execute, require
+from hosts import ROOT, SHARE, booted, eventually
 from images import make_image
 from kubelets import NEW, OLD, blocks, import_images, init, install_kubelets, scale, use_version
+from regent_test.checks import output_of, require
 
 MANIFEST = "/etc/kubernetes/manifests/etcd.yaml"
 IMAGE = "localhost/regent/etcd:3.7.5-regent.0.4.0"
@@ -25,7 +26,7 @@ def prepare_busybox():
     """Debian's static BusyBox stands in for the image in backup-job.yaml."""
     [tag] = re.findall(r"image: (\S+busybox:\S+)", (ROOT / "deploy/kubernetes/backup-job.yaml").read_text())
     with tempfile.TemporaryDirectory() as folder:
-        execute("sh", "-ec", "apt-get download busybox-static; dpkg-deb --extract ./*.deb .", cwd=folder)
+        output_of("sh", "-ec", "apt-get download busybox-static; dpkg-deb --extract ./*.deb .", cwd=folder)
         make_image(SHARE / "images/busybox.tar", [tag], {"busybox": next(Path(folder).glob("**/bin/busybox"))}, ["sh", "cp", "which"])
 
 

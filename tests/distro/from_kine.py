@@ -1,9 +1,10 @@
 """docs/migrate/distributions.md: a control plane on the real kine moves to Regent."""
 import json
 
-from hosts import booted, eventually, require
+from hosts import booted, eventually
 from kubelets import NEW, admit_api_server, blocks, init, install_kubelets, scale
 from package import INSTALL
+from regent_test.checks import require
 
 KINE = "/var/lib/kine"
 OBJECTS = 'kubectl get "$(kubectl api-resources --verbs=list --output=name | grep -Ev "^(componentstatuses|events|leases)" | paste -sd,)" --all-namespaces --output=json'

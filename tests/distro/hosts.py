@@ -9,6 +9,7 @@ import time
 from pathlib import Path
 
 from regent_test import Failed, processes
+from regent_test.checks import output_of
 
 ROOT = Path(__file__).resolve().parents[2]
 WORK = ROOT / "out/distro"
@@ -66,18 +67,6 @@ def with_port(address, port):
     return f"[{address}]:{port}" if ":" in address else f"{address}:{port}"
 
 
-def execute(*command, **options):
-    done = subprocess.run([str(word) for word in command], capture_output=True, text=True, check=False, **options)
-    if done.returncode != 0:
-        raise Failed(f"{' '.join(map(str, command))[-300:]} exits with {done.returncode}:\n{(done.stdout + done.stderr)[-3000:]}")
-    return done.stdout
-
-
-def require(holds, what):
-    if not holds:
-        raise Failed(what)
-
-
 def eventually(attempt, what, patience=300):
     """Returns the first true result. An attempt may fail."""
     end, last = time.monotonic() + patience, ""
@@ -97,9 +86,9 @@ def make_base(suite):
     if not (base / "complete").exists() or (base / "complete").read_text() != PACKAGES:
         shutil.rmtree(base, ignore_errors=True)
         base.mkdir(parents=True)
-        execute("debootstrap", "--variant=minbase", f"--include={PACKAGES}", suite, base)
-        execute("systemctl", f"--root={base}", "disable", "containerd", "apt-daily.timer", "apt-daily-upgrade.timer", "fstrim.timer")
-        execute("systemctl", f"--root={base}", "enable", "systemd-networkd")
+        output_of("debootstrap", "--variant=minbase", f"--include={PACKAGES}", suite, base)
+        output_of("systemctl", f"--root={base}", "disable", "containerd", "apt-daily.timer", "apt-daily-upgrade.timer", "fstrim.timer")
+        output_of("systemctl", f"--root={base}", "enable", "systemd-networkd")
         shutil.rmtree(base / "var/cache/apt/archives")
         (base / "etc/resolv.conf").write_text("")
         (base / "complete").write_text(PACKAGES)
@@ -127,7 +116,7 @@ class Host:
         shutil.rmtree(self.root, ignore_errors=True)
         self.log.parent.mkdir(exist_ok=True)
         self.log.write_text("")
-        execute("cp", "-a", WORK / f"base-{suite}", self.root)
+        output_of("cp", "-a", WORK / f"base-{suite}", self.root)
         self.write("/etc/hostname", self.name + "\n")
         self.write("/etc/machine-id", f"{number:032x}\n")
         self.write("/etc/hosts", f"127.0.0.1 localhost\n::1 localhost\n127.0.1.1 {self.name}\n")
@@ -155,7 +144,7 @@ class Host:
              "--register=no", "--keep-unit", "--private-users=identity", "--private-users-ownership=off", "--network-bridge=br0",
              "--resolv-conf=off", "--link-journal=no", "--console=read-only", f"--bind-ro={SHARE}:/mnt", "--system-call-filter=@keyring",
              *(f"--bind-ro=+{folder}:{folder}" for folder in self.read_only)], self.log)
-        self.init = eventually(lambda: execute("pgrep", "--parent", self.nspawn.pid, "--exact", "systemd"), f"systemd of {self.name}", 60).strip()
+        self.init = eventually(lambda: output_of("pgrep", "--parent", self.nspawn.pid, "--exact", "systemd"), f"systemd of {self.name}", 60).strip()
         if waits:
             eventually(lambda: self.run(f"systemctl is-active basic.target && ip -{self.lan.version} route | grep default"), f"the boot of {self.name}")
 
@@ -163,7 +152,7 @@ class Host:
         """Runs shell commands as root, and returns their output."""
         with self.log.open("a") as log:
             print(f"{time.strftime('%T')} # {script}", file=log)
-        return execute("nsenter", "--target", self.init, "--user", "--mount", "--net", "--pid", "--ipc", "--uts", "--cgroup", "env", "-i",
+        return output_of("nsenter", "--target", self.init, "--user", "--mount", "--net", "--pid", "--ipc", "--uts", "--cgroup", "env", "-i",
                        "HOME=/root", "PATH=/usr/local/bin:/usr/sbin:/usr/bin:/mnt/bin", "KUBECONFIG=/etc/kubernetes/admin.conf",
                        "DEBIAN_FRONTEND=noninteractive", "timeout", patience, "bash", "-o", "pipefail", "-ec", "cd; " + script, stdin=subprocess.DEVNULL)
 
@@ -176,16 +165,16 @@ class Host:
         self.init = None
         subprocess.run(["ip", "link", "delete", f"vb-{self.name}"], capture_output=True, check=False)
         for group in self.groups:
-            eventually(lambda group=group: execute("find", group, "-depth", "-type", "d", "-delete") == "", f"the end of {group}", 60)
+            eventually(lambda group=group: output_of("find", group, "-depth", "-type", "d", "-delete") == "", f"the end of {group}", 60)
 
 
 @contextlib.contextmanager
 def booted(scenario, count, suite="bookworm", variant=PLAIN):
     """The files of the hosts stay in out/distro/SCENARIO if it fails."""
-    execute("ip", "link", "add", "br0", "up", "address", "02:00:00:00:00:fe", "type", "bridge")  # or it would change when a host dies
-    execute("ip", "address", "add", f"{variant.lan.gateway}/{variant.lan.bits}", "dev", "br0", *(["nodad"] if variant.ipv6 else []))
+    output_of("ip", "link", "add", "br0", "up", "address", "02:00:00:00:00:fe", "type", "bridge")  # or it would change when a host dies
+    output_of("ip", "address", "add", f"{variant.lan.gateway}/{variant.lan.bits}", "dev", "br0", *(["nodad"] if variant.ipv6 else []))
     with contextlib.ExitStack() as stack:
-        stack.callback(execute, "ip", "link", "delete", "br0")
+        stack.callback(output_of, "ip", "link", "delete", "br0")
         hosts = [Host(scenario, number, suite, variant) for number in range(1, count + 1)]
         for host in hosts:
             stack.callback(host.kill)

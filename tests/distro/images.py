@@ -6,7 +6,7 @@ import re
 import subprocess
 import tarfile
 
-from hosts import execute
+from regent_test.checks import output_of
 
 PAUSE = "#include <signal.h>\n#include <unistd.h>\nvoid end(int) { _exit(0); }\nint main(int n, char**) { signal(SIGTERM, end); while (n == 1) pause(); }\n"
 
@@ -25,7 +25,7 @@ def make_image(path, tags, programs, links=(), files=None):
     layer = io.BytesIO()
     with tarfile.open(fileobj=layer, mode="w", dereference=True) as tree:
         # A program that needs no library may still need the loader.
-        libraries = set(re.findall(r"^\s+(/\S+) \(0x", execute("ldd", "/bin/sh"), re.M))
+        libraries = set(re.findall(r"^\s+(/\S+) \(0x", output_of("ldd", "/bin/sh"), re.M))
         for name, program in programs.items():
             tree.add(program, f"usr/local/bin/{name}")
             libraries.update(re.findall(r"(/\S+) \(0x", subprocess.run(["ldd", program], capture_output=True, text=True, check=False).stdout))
@@ -38,7 +38,7 @@ def make_image(path, tags, programs, links=(), files=None):
             link.type, link.linkname = tarfile.SYMTYPE, next(iter(programs))
             tree.addfile(link)
     digest = hashlib.sha256(layer.getbuffer()).hexdigest()
-    config = {"architecture": execute("dpkg", "--print-architecture").strip(), "os": "linux", "rootfs": {"type": "layers", "diff_ids": ["sha256:" + digest]},
+    config = {"architecture": output_of("dpkg", "--print-architecture").strip(), "os": "linux", "rootfs": {"type": "layers", "diff_ids": ["sha256:" + digest]},
               "config": {"Env": ["PATH=/usr/local/bin"], "Entrypoint": [next(iter(programs))]}}
     with tarfile.open(path.with_suffix(".new"), "w") as archive:
         add(archive, "layer.tar", layer.getvalue())
@@ -48,5 +48,5 @@ def make_image(path, tags, programs, links=(), files=None):
 
 
 def make_pause(folder):
-    execute("g++", "-static", "-xc++", "-o", folder / "pause", "-", input=PAUSE)
+    output_of("g++", "-static", "-xc++", "-o", folder / "pause", "-", input=PAUSE)
     make_image(folder / "pause.tar", ["localhost/k8s/pause:3.10", "localhost/k8s/pause:3.10.1"], {"pause": folder / "pause"})

@@ -2,7 +2,8 @@
 import json
 import re
 
-from hosts import ROOT, eventually, require
+from hosts import ROOT, eventually
+from regent_test.checks import require
 
 OLD, NEW = "1.33.4", "1.34.3"
 COMPONENTS = ("kube-apiserver", "kube-controller-manager", "kube-scheduler")

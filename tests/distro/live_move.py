@@ -4,9 +4,10 @@ import re
 import shutil
 import textwrap
 
-from hosts import booted, eventually, require, with_port
+from hosts import booted, eventually, with_port
 from kubelets import NEW, blocks, import_images, init, install_kubelets, scale
 from package import INSTALL, follow
+from regent_test.checks import require
 from scaling import Scaling
 
 ETCD_TAG = "3.6.18-0"

@@ -4,9 +4,10 @@ import re
 import shutil
 
 from from_kine import OBJECTS
-from hosts import ROOT, WORK, booted, eventually, execute, require
+from hosts import ROOT, WORK, booted, eventually
 from kubelets import NEW, blocks, install_kubelets
 from package import ETCDCTL, INSTALL, follow, status
+from regent_test.checks import output_of, require
 from regent_test.object_stores import MinIO
 
 KEPT = ("site.archive", "kubernetes-keys.tar.gz")
@@ -150,7 +151,7 @@ def lost_site(variant):
 
 def install_with_an_archive(host):
     host.run(INSTALL.format("regent"))
-    execute("tar", "-xf", ROOT / "tests/formats/fixtures/objects1-archive.tar.xz", "-C", host.path("/root"))
+    output_of("tar", "-xf", ROOT / "tests/formats/fixtures/objects1-archive.tar.xz", "-C", host.path("/root"))
     host.run("mv bucket /var/backups/regent; sed -i s,/bucket,/var/backups/regent, site.archive")
 
 

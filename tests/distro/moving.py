@@ -3,9 +3,10 @@ import contextlib
 import json
 
 from control_plane import await_api, check_moved, fill, install
-from hosts import booted, require
+from hosts import booted
 from kubelets import blocks
 from package import ETCDCTL, INSTALL
+from regent_test.checks import require
 
 NODE = {"apiVersion": "v1", "kind": "Node"}
 FINALIZERS = {"a": ["wrangler.cattle.io/node", "wrangler.cattle.io/managed-etcd-controller"], "b": ["wrangler.cattle.io/managed-etcd-controller"], "c": []}

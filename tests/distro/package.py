@@ -2,8 +2,9 @@
 import json
 import re
 
-from hosts import booted, eventually, require
+from hosts import booted, eventually
 from kubelets import NEW, blocks, init, init_with_regent, install_kubelets
+from regent_test.checks import require
 
 INSTALL = "apt-get install --yes --reinstall --allow-downgrades /mnt/{}.deb"
 ETCDCTL = "etcdctl --endpoints=unix:///var/lib/regent/client/client.sock "

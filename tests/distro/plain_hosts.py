@@ -9,9 +9,10 @@ import shutil
 import subprocess
 from pathlib import Path
 
-from hosts import ROOT, SHARE, WORK, execute
+from hosts import ROOT, SHARE, WORK
 from images import make_image
 from kubelets import COMPONENTS, FILES, NEW, import_images, use_version
+from regent_test.checks import output_of
 
 FLANNEL = "github.com/flannel-io/flannel"
 CNI_PLUGIN = "github.com/containernetworking/plugins/plugins/meta/flannel@v0.9.1"
@@ -48,14 +49,14 @@ def iptables():
 
 
 def prepare_add_ons():
-    go, module, built = execute(ROOT / "tests/tools/find-go").strip(), ROOT / "tests/tools/flannel", WORK / "flannel"
-    manifest = (Path(execute(go, "mod", "download", "-C", module, "-json", FLANNEL).split('"Dir": "')[1].split('"')[0]) / "Documentation/kube-flannel.yml").read_text()
+    go, module, built = output_of(ROOT / "tests/tools/find-go").strip(), ROOT / "tests/tools/flannel", WORK / "flannel"
+    manifest = (Path(output_of(go, "mod", "download", "-C", module, "-json", FLANNEL).split('"Dir": "')[1].split('"')[0]) / "Documentation/kube-flannel.yml").read_text()
     (SHARE / "kube-flannel.yml").write_text(manifest)
-    busybox, programs = shutil.which("busybox"), Path(execute(ROOT / "tests/tools/packaged", NEW).strip())
+    busybox, programs = shutil.which("busybox"), Path(output_of(ROOT / "tests/tools/packaged", NEW).strip())
     if not (SHARE / "images/flannel.tar").exists():
         environment = os.environ | {"CGO_ENABLED": "0", "GOBIN": str(built)}
-        execute(go, "build", "-C", module, "-trimpath", "-ldflags=-s -w", "-tags=netgo,osusergo", "-o", built / "flanneld", FLANNEL, env=environment | {"CGO_ENABLED": "1"})
-        execute(go, "install", "-trimpath", "-ldflags=-s -w", CNI_PLUGIN, env=environment)
+        output_of(go, "build", "-C", module, "-trimpath", "-ldflags=-s -w", "-tags=netgo,osusergo", "-o", built / "flanneld", FLANNEL, env=environment | {"CGO_ENABLED": "1"})
+        output_of(go, "install", "-trimpath", "-ldflags=-s -w", CNI_PLUGIN, env=environment)
         make_image(SHARE / "images/flannel.tar", sorted(set(re.findall(r"image: (\S+)", manifest))), {"busybox": busybox}, ["cp"],
                    iptables() | {"opt/bin/flanneld": built / "flanneld", "flannel": built / "flannel"})
     make_image(SHARE / "images/kube-proxy.tar", [f"registry.k8s.io/kube-proxy:v{NEW}"],

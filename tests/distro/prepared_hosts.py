@@ -4,9 +4,10 @@ import re
 import shutil
 import time
 
-from hosts import booted, eventually, require
+from hosts import booted, eventually
 from kubelets import blocks
 from package import ETCDCTL, INSTALL, status
+from regent_test.checks import require
 from untidy_hosts import await_advice, await_whole
 
 FIRST_BOOT = """[Service]

@@ -5,9 +5,10 @@ import re
 import shutil
 
 from control_plane import await_api, install
-from hosts import WORK, booted, eventually, require
+from hosts import WORK, booted, eventually
 from kubelets import blocks
 from package import ETCDCTL, INSTALL, status
+from regent_test.checks import require
 from regent_test.object_stores import MinIO
 
 KINE = "/var/lib/rancher/k3s/server/db"

@@ -2,9 +2,10 @@
 import json
 import re
 
-from hosts import booted, eventually, require
+from hosts import booted, eventually
 from kubelets import blocks
 from package import ETCDCTL
+from regent_test.checks import require
 
 BOARD_BYTES = 512 << 20
 VALUES = 600  # of 1 MB, which is more than the board's memory

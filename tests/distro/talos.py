@@ -4,8 +4,9 @@ import re
 
 from control_plane import check_moved, fill, install
 from etcd_pod import IMAGE
-from hosts import booted, eventually, execute, require, with_port
+from hosts import booted, eventually, with_port
 from kubelets import import_images
+from regent_test.checks import output_of, require
 
 ETCD_IMAGE = "localhost/k8s/etcd:3.7"
 CTR = "ctr --namespace k8s.io"
@@ -34,7 +35,7 @@ def peer_url(host):
 def prepare(host, first):
     if host is not first:
         host.path("/etc/kubernetes/pki/etcd").mkdir(parents=True)
-        execute("cp", *first.path("/etc/kubernetes/pki/etcd").glob("ca.*"), host.path("/etc/kubernetes/pki/etcd"))
+        output_of("cp", *first.path("/etc/kubernetes/pki/etcd").glob("ca.*"), host.path("/etc/kubernetes/pki/etcd"))
     install(host, "talos", "apiserver", "etcd")
     host.run("systemctl enable --now containerd; "
              f"install -D -o 60 -m 400 -t {PKI} /etc/kubernetes/pki/etcd/*; install -d -o 60 -g 60 -m 700 {DATA}")

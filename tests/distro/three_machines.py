@@ -5,10 +5,11 @@ import re
 from concurrent.futures import ThreadPoolExecutor
 
 from api_writer import ApiWriter
-from hosts import PLAIN, booted, eventually, execute, require
+from hosts import PLAIN, booted, eventually
 from kubelets import blocks
 from package import status
 from plain_hosts import WEB_IMAGE, install_tools
+from regent_test.checks import output_of, require
 from time_limits import allowed
 
 COMMANDS_MAX = 7
@@ -100,7 +101,7 @@ def schedule(host, name, then_delete=False):
 
 def cut_power(host):
     """The link goes first, or else the kernel would close the host's connections in order."""
-    execute("ip", "link", "set", f"vb-{host.name}", "down")
+    output_of("ip", "link", "set", f"vb-{host.name}", "down")
     host.kill()
 
 

@@ -1,10 +1,11 @@
 """docs/deploy/kubernetes.md and two-nodes.md: Kubernetes on two machines with a witness. Each command first fails, and is repeated."""
 import shutil
 
-from hosts import PLAIN, WORK, booted, eventually, require
+from hosts import PLAIN, WORK, booted, eventually
 from kubelets import blocks
 from package import ETCDCTL, status
 from plain_hosts import install_tools
+from regent_test.checks import require
 from regent_test.object_stores import MinIO
 from three_machines import Page, await_pods_everywhere, await_whole, lose, restart_regent, stop_api_server
 

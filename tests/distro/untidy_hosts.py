@@ -1,8 +1,9 @@
 """Late disks and cleanup scripts on hosts with the package's own unit, whose service has a mount namespace of its own."""
 import re
 
-from hosts import booted, eventually, require
+from hosts import booted, eventually
 from package import ETCDCTL, INSTALL, joined, status
+from regent_test.checks import require
 
 MOUNT_DISK = "mount --bind /srv/disk /var/lib/regent"
 

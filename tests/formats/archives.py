@@ -10,17 +10,13 @@ import time
 from pathlib import Path
 
 from contents import ALL_KEYS, add_user, describe, differences, put, write_round
-from nodes import PATIENCE_SECONDS, Node, execute
-from regent_test import Failed, pypi
+from fixed_nodes import fixed_node
+from regent_test import pypi
+from regent_test.checks import PATIENCE_SECONDS, output_of, require
 
 READER = Path(__file__).with_name("read_archive.py")
 PLACE = "/bucket"  # in the site file of a fixture
 START_OF_2026 = 1_767_225_600  # from which a restore counts a million revisions a second
-
-
-def require(holds, what):
-    if not holds:
-        raise Failed(what)
 
 
 def facts_of(kvs, ttl_of, users):
@@ -30,9 +26,9 @@ def facts_of(kvs, ttl_of, users):
 
 
 def served(node):
-    listed = node.call("kv/range", **ALL_KEYS)
-    users = node.call("auth/status") | node.call("auth/user/list") | node.call("auth/role/list")
-    return listed["header"]["revision"], facts_of(listed["kvs"], lambda lease: node.call("lease/timetolive", ID=lease)["grantedTTL"], users)
+    listed = node.call_once("kv/range", **ALL_KEYS)
+    users = node.call_once("auth/status") | node.call_once("auth/user/list") | node.call_once("auth/role/list")
+    return listed["header"]["revision"], facts_of(listed["kvs"], lambda lease: node.call_once("lease/timetolive", ID=lease)["grantedTTL"], users)
 
 
 def archive(program, folder):
@@ -40,8 +36,8 @@ def archive(program, folder):
     site, bucket = folder / "site.archive", folder / "bucket"
     bucket.mkdir()
     states = []
-    with Node(program, folder) as node:
-        node.start()
+    with fixed_node(program, folder) as node:
+        node.serve()
         add_user(node, "in the base")
         for number in 1, 2:
             for large in "abc":
@@ -49,13 +45,13 @@ def archive(program, folder):
             write_round(node, number)
             states.append(served(node))
             if number == 1:
-                node.control("archive", "start", site, f"--to={bucket}")
+                node.regent("archive", "start", site, f"--to={bucket}")
             time.sleep(3)  # so that each state has a second of its own
         write_round(node, 3)
         add_user(node, "root")
-        node.call("auth/enable")
+        node.call_once("auth/enable")
         states.append(served(node))
-        node.control("archive", "stop", "--yes")
+        node.regent("archive", "stop", "--yes")
     site.write_text(site.read_text().replace(str(bucket), PLACE))
     return dict(states), [site.name, bucket.name]
 
@@ -73,19 +69,19 @@ def attempt(*command):
 def check_archive(program, folder, states):
     site = site_in(folder)
     revisions = sorted(map(int, states))
-    [timeline] = json.loads(execute(program, "archive", "list", site, "--json"))["timelines"]
+    [timeline] = json.loads(output_of(program, "archive", "list", site, "--json"))["timelines"]
     require([(span["from_revision"], span["to_revision"]) for span in timeline["spans"]] == [(revisions[0], revisions[-1])], timeline)
-    require(json.loads(execute(program, "archive", "verify", site, "--json"))["ok"], "the verification fails")
+    require(json.loads(output_of(program, "archive", "verify", site, "--json"))["ok"], "the verification fails")
     for revision, expected in states.items():
-        read = json.loads(execute(pypi.install("pynacl") / "python", READER, site, folder / "bucket", revision))
+        read = json.loads(output_of(pypi.install("pynacl") / "python", READER, site, folder / "bucket", revision))
         wrong = differences(expected, facts_of(read["kvs"], read["ttls"].get, read))
         require(not wrong, f"{READER.name} at revision {revision}: {wrong}")
         second = max(int(second) for second, reached in read["seconds"].items() if reached == int(revision))
         for target in f"--revision={revision}", f"--time=@{second}":
-            with Node(program, tempfile.mkdtemp(dir=folder)) as node:
+            with fixed_node(program, tempfile.mkdtemp(dir=folder)) as node:
                 by_time = 10**6 * (int(time.time()) - 1 - START_OF_2026)
-                execute(program, "restore", site, target, *node.membership())
-                node.start()
+                output_of(program, "restore", site, target, *node.identity())
+                node.serve()
                 require(served(node)[1] == expected, f"{target}: {differences(expected, served(node)[1])}")
                 require(put(node, "changing", "new") > max(revisions[-1] + 10**9, by_time), "the revision is not raised")
 
@@ -107,8 +103,8 @@ def check_damage(program, folder, states):
 
 def check_interruptions(program, folder, _):
     """strace sends the signals, so they arrive at known system calls."""
-    node = Node(program, folder, healing=True)
-    restore = [program, "restore", site_in(folder), "--self-healing", *node.membership()]
+    node = fixed_node(program, folder, healing=True)
+    restore = [program, "restore", site_in(folder), "--self-healing", *node.identity()]
     done = attempt("strace", "-P", node.data / "restoring/unpacked", "--inject=/^mkdir:signal=TERM", *restore)
     require(done.returncode == -signal.SIGTERM and not node.data.exists(), done)
     renames = len(re.findall(r"^rename", attempt("strace", "--trace=/^rename", *restore).stderr, re.MULTILINE))
@@ -117,22 +113,22 @@ def check_interruptions(program, folder, _):
         done = attempt("strace", "--trace=/^rename", f"--inject=/^rename:signal=KILL:when={count}", *restore)
         require(done.returncode == -signal.SIGKILL, done)
         if not (node.data / "member").exists():
-            execute(*restore)
+            output_of(*restore)
         require((node.data / "mode").exists(), f"a kill at rename {count} loses the mode")
 
 
 def check_several_members(program, folder, states):
     site, newest = site_in(folder), max(states, key=int)
-    with Node(program, folder, 1) as one, Node(program, folder, 2) as other:
+    with fixed_node(program, folder, 1) as one, fixed_node(program, folder, 2) as other:
         cluster = f"--initial-cluster=n1={one.peer_url},n2={other.peer_url}"
         for node in one, other:
-            restore = [program, "restore", *node.membership(), cluster, "--if-exists"]
-            execute(*restore, folder / "absent", f"--revision={newest}")
+            restore = [program, "restore", *node.identity(), cluster, "--if-exists"]
+            output_of(*restore, folder / "absent", f"--revision={newest}")
             done = attempt(*restore, site)
             require(f"--revision {newest}" in done.stderr and not node.data.exists(), done)
-            execute(*restore, site, f"--revision={newest}")
-            node.launch(cluster)
-        other.wait()
+            output_of(*restore, site, f"--revision={newest}")
+            node.start(cluster)
+        other.await_serving()
         require(served(other) == (str(2 * 10**9), states[newest]), "the members have another state")
 
 

@@ -3,11 +3,13 @@ read the archive's rows, commands and spool in order to continue the timeline wi
 
 import contextlib
 import json
+import signal
 import time
 
 from contents import ALL_KEYS, put, write_round
-from nodes import PATIENCE_SECONDS, Node, execute
+from fixed_nodes import fixed_node
 from regent_test import Failed
+from regent_test.checks import PATIENCE_SECONDS, output_of
 
 BUCKET = "/proc/self/cwd/bucket"  # the store contains this path, and the fixture is unpacked anywhere
 FILES = ["bucket", "site.archive"]
@@ -15,7 +17,7 @@ FILES = ["bucket", "site.archive"]
 
 def await_archive(node, holds):
     end = time.monotonic() + PATIENCE_SECONDS
-    while not holds(archive := json.loads(node.control("status", "--json", "--wait=synced"))["archive"]):
+    while not holds(archive := json.loads(node.regent("status", "--json", "--wait=synced"))["archive"]):
         if time.monotonic() > end:
             raise Failed(f"the archive stays at {archive}")
         time.sleep(0.1)
@@ -26,17 +28,17 @@ def fill_spool(node, folder):
     """Leaves the node running, and its bucket under the name "away"."""
     (folder / "bucket").mkdir()
     with contextlib.chdir(folder):
-        node.start()
+        node.serve()
         put(node, "in the base", "stays")
-        node.control("archive", "start", "site.archive", f"--to={BUCKET}")
-        node.control("set", "archive-keep=3650d")
+        node.regent("archive", "start", "site.archive", f"--to={BUCKET}")
+        node.regent("set", "archive-keep=3650d")
         await_archive(node, lambda archive: archive["verified_time"])
         (folder / "bucket").rename(folder / "away")
         write_round(node, 1)  # compacts its first changes
         await_archive(node, lambda archive: archive["spool_bytes"])
-        node.stop()  # flushes the store
-        node.start()
-    node.control("set", "archive-interval=1s")
+        node.stop(signal.SIGTERM)  # flushes the store
+        node.serve()
+    node.regent("set", "archive-interval=1s")
     write_round(node, 2)
     last = put(node, "marked", "only in the log")
     await_archive(node, lambda archive: archive["newest_revision"] == last)
@@ -45,19 +47,19 @@ def fill_spool(node, folder):
 def check_timeline(check_data, program, folder, states):
     """Also runs `check_data`, and restores what that has written."""
     with contextlib.chdir(folder):
-        with Node(program, folder) as node:
-            node.start()
+        with fixed_node(program, folder) as node:
+            node.serve()
             await_archive(node, lambda archive: archive["age_seconds"] == 0 and archive["spool_bytes"] == 0)
-        timelines = json.loads(execute(program, "archive", "list", "site.archive", "--json"))["timelines"]
+        timelines = json.loads(output_of(program, "archive", "list", "site.archive", "--json"))["timelines"]
         if [len(timeline["spans"]) for timeline in timelines] != [1]:
             raise Failed(f"the timeline was not continued: {timelines}")
         check_data(program, folder, states)
-        with Node(program, folder) as node:
-            node.start()
+        with fixed_node(program, folder) as node:
+            node.serve()
             await_archive(node, lambda archive: archive["age_seconds"] == 0)
-            expected = node.call("kv/range", **ALL_KEYS)["kvs"]
-        with Node(program, folder, 2) as node:
-            execute(program, "restore", "site.archive", *node.membership())
-            node.start()
-            if node.call("kv/range", **ALL_KEYS)["kvs"] != expected:
+            expected = node.call_once("kv/range", **ALL_KEYS)["kvs"]
+        with fixed_node(program, folder, 2) as node:
+            output_of(program, "restore", "site.archive", *node.identity())
+            node.serve()
+            if node.call_once("kv/range", **ALL_KEYS)["kvs"] != expected:
                 raise Failed("the restored keys differ")

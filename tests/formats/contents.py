@@ -5,7 +5,7 @@ import hashlib
 import json
 import random
 
-from nodes import PASSWORD
+from fixed_nodes import PASSWORD, watch_all
 from regent_test import Failed
 from regent_test.clients import text
 
@@ -13,7 +13,7 @@ ALL_KEYS = {"key": "AA==", "range_end": "AA=="}
 
 
 def put(node, key, value, **options):
-    return int(node.call("kv/put", key=text(key), value=text(value), **options)["header"]["revision"])
+    return int(node.call_once("kv/put", key=text(key), value=text(value), **options)["header"]["revision"])
 
 
 def write_round(node, number):
@@ -21,7 +21,7 @@ def write_round(node, number):
     chance = random.Random(number)
     kept, revoked, unused = (10 * number + i for i in (1, 2, 3))
     for lease in kept, revoked, unused:
-        node.call("lease/grant", ID=lease, TTL=100_000 + lease)
+        node.call_once("lease/grant", ID=lease, TTL=100_000 + lease)
     for size in 0, 30, 900, 1_500, 40_000:  # values of 1 KiB and more go to blob files
         put(node, f"{number}/size/{size}", (chance.randbytes(200) * 200)[:size])
         put(node, "changing", (chance.randbytes(50) * 800)[:size])
@@ -30,40 +30,40 @@ def write_round(node, number):
     put(node, f"{number}/leased", "keeps its lease", ignore_lease=True)
     put(node, "moving", "from lease to lease", lease=kept)
     put(node, f"{number}/revoked", "goes", lease=revoked)
-    node.call("lease/revoke", ID=revoked)
+    node.call_once("lease/revoke", ID=revoked)
     puts = [{"request_put": {"key": text(f"txn/{i}"), "value": text(chance.randbytes(9))}} for i in range(6)]
     is_new = {"key": text("txn/0"), "target": "VERSION", "result": "EQUAL", "version": 0}
-    node.call("kv/txn", compare=[is_new], success=puts, failure=[{"request_txn": {"success": puts[2:]}}])
-    node.call("kv/deleterange", key=text("txn/3"), range_end=text("txn/5"))
+    node.call_once("kv/txn", compare=[is_new], success=puts, failure=[{"request_txn": {"success": puts[2:]}}])
+    node.call_once("kv/deleterange", key=text("txn/3"), range_end=text("txn/5"))
     for action in "ACTIVATE", "DEACTIVATE":
-        node.call("maintenance/alarm", action=action, memberID=7, alarm="NOSPACE")
-    node.call("kv/compaction", revision=3 + 2 * number, physical=True)
+        node.call_once("maintenance/alarm", action=action, memberID=7, alarm="NOSPACE")
+    node.call_once("kv/compaction", revision=3 + 2 * number, physical=True)
 
 
 def add_user(node, name):
     """Sends every kind of change of users and roles."""
     for one in name, "removed":
-        node.call("auth/user/add", name=one, password="first")
-        node.call("auth/role/add", name=one)
-        node.call("auth/user/grant", user=name, role=one)
-        node.call("auth/role/grant", name=name, perm={"permType": "WRITE", "key": text(one), "range_end": "AA=="})
-    node.call("auth/user/add", name=f"{name} by certificate", options={"no_password": True})
-    node.call("auth/user/changepw", name=name, password=PASSWORD)
-    node.call("auth/role/revoke", role=name, key=text("removed"), range_end="AA==")
-    node.call("auth/user/revoke", name=name, role="removed")
-    node.call("auth/role/delete", role="removed")
-    node.call("auth/user/delete", name="removed")
+        node.call_once("auth/user/add", name=one, password="first")
+        node.call_once("auth/role/add", name=one)
+        node.call_once("auth/user/grant", user=name, role=one)
+        node.call_once("auth/role/grant", name=name, perm={"permType": "WRITE", "key": text(one), "range_end": "AA=="})
+    node.call_once("auth/user/add", name=f"{name} by certificate", options={"no_password": True})
+    node.call_once("auth/user/changepw", name=name, password=PASSWORD)
+    node.call_once("auth/role/revoke", role=name, key=text("removed"), range_end="AA==")
+    node.call_once("auth/user/revoke", name=name, role="removed")
+    node.call_once("auth/role/delete", role="removed")
+    node.call_once("auth/user/delete", name="removed")
 
 
 def read_users(node):
-    status = node.call("auth/status")
-    facts = {"users": status["authRevision"], "downgrade": node.call("maintenance/status")["downgradeInfo"]}
-    for name in node.call("auth/user/list")["users"]:
-        facts[f"user {name}"] = node.call("auth/user/get", name=name).get("roles")
+    status = node.call_once("auth/status")
+    facts = {"users": status["authRevision"], "downgrade": node.call_once("maintenance/status")["downgradeInfo"]}
+    for name in node.call_once("auth/user/list")["users"]:
+        facts[f"user {name}"] = node.call_once("auth/user/get", name=name).get("roles")
         if not name.endswith("certificate"):
-            node.call("auth/authenticate", name=name, password=PASSWORD)
-    for name in node.call("auth/role/list")["roles"]:
-        facts[f"role {name}"] = node.call("auth/role/get", role=name)["perm"]
+            node.call_once("auth/authenticate", name=name, password=PASSWORD)
+    for name in node.call_once("auth/role/list")["roles"]:
+        facts[f"role {name}"] = node.call_once("auth/role/get", role=name)["perm"]
     return facts
 
 
@@ -78,7 +78,7 @@ def read_history(node, revision):
     oldest = revision + 1
     while oldest > 1:
         try:
-            listed = node.call("kv/range", **ALL_KEYS, revision=oldest - 1)
+            listed = node.call_once("kv/range", **ALL_KEYS, revision=oldest - 1)
         except Failed as error:
             if "has been compacted" not in str(error):
                 raise
@@ -86,7 +86,7 @@ def read_history(node, revision):
         oldest -= 1
         facts[f"count at {oldest}"] = int(listed.get("count", 0))
         facts.update({f"key {i} at {oldest}": describe(kv) for i, kv in enumerate(listed.get("kvs", []))})
-    with node.watch_all(oldest + 1) as responses:
+    with watch_all(node, oldest + 1) as responses:
         for response in responses:
             for event in json.loads(response)["Events"]:
                 versions = [describe(event[field]) for field in ("kv", "prev_kv") if event.get(field)]
@@ -101,20 +101,20 @@ def read_history(node, revision):
 
 def read_state(node):
     """A dictionary of named facts. The fixtures contain it, so its form must not change."""
-    header = node.call("kv/range", **ALL_KEYS, count_only=True)["header"]
+    header = node.call_once("kv/range", **ALL_KEYS, count_only=True)["header"]
     facts = {"revision": int(header["revision"]), "cluster": header["cluster_id"], "self": header["member_id"]}
     facts.update(read_history(node, facts["revision"]))
-    for lease in node.call("lease/leases").get("leases", []):
-        found = node.call("lease/timetolive", ID=lease["ID"], keys=True)
+    for lease in node.call_once("lease/leases").get("leases", []):
+        found = node.call_once("lease/timetolive", ID=lease["ID"], keys=True)
         facts[f"lease {lease['ID']}"] = [found["grantedTTL"], sorted(found.get("keys", []))]
-    members = node.call("cluster/member/list")["members"]
+    members = node.call_once("cluster/member/list")["members"]
     for member in members:
         facts[f"member {member['ID']}"] = [member.get(field) for field in ("name", "peerURLs", "isLearner")]
-    facts["alarms"] = node.call("maintenance/alarm").get("alarms", [])
-    if node.token:
+    facts["alarms"] = node.call_once("maintenance/alarm").get("alarms", [])
+    if node.login:
         facts.update(read_users(node))
     if node.healing:
-        status = json.loads(node.control("status", "--json", "--wait=ha" if len(members) > 1 else "--wait=settled"))
+        status = json.loads(node.regent("status", "--json", "--wait=ha" if len(members) > 1 else "--wait=settled"))
         facts["healing"] = status["healing"]
         facts["changes of voters"] = [[change["at"], change["voters"]] for change in status["changes"]]
         facts.update({f"retired {member['id']}": member["name"] for member in status.get("retired", [])})

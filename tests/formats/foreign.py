@@ -13,33 +13,29 @@ import zipfile
 from pathlib import Path
 
 from contents import put
-from nodes import ETCDCTL, Node, execute
+from fixed_nodes import ETCDCTL, fixed_node
 from regent_test import Failed
+from regent_test.checks import output_of, require
 
 FOLDER = Path(__file__).resolve().parent / "foreign"
-
-
-def require(holds, what):
-    if not holds:
-        raise Failed(what)
 
 
 def stored(node):
     """Returns the value, both revisions and the time to live of each key."""
     def ttl(lease):
-        return int(node.call("lease/timetolive", ID=lease)["grantedTTL"]) if lease else 0
+        return int(node.call_once("lease/timetolive", ID=lease)["grantedTTL"]) if lease else 0
 
     return {base64.b64decode(one["key"]): (base64.b64decode(one.get("value", "")), int(one["create_revision"]), int(one["mod_revision"]), ttl(one.get("lease")))
-            for one in node.call("kv/range", key="AA==", range_end="AA==").get("kvs", [])}
+            for one in node.call_once("kv/range", key="AA==", range_end="AA==").get("kvs", [])}
 
 
 @contextlib.contextmanager
 def restored(program, folder, source, *flags):
-    with Node(program, folder) as node:
+    with fixed_node(program, folder) as node:
         before = set(source.parent.iterdir())
-        execute(program, "restore", source, *node.membership(), *flags)
+        output_of(program, "restore", source, *node.identity(), *flags)
         require(set(source.parent.iterdir()) - {node.data} == before - {node.data}, f"the restore has left files beside {source.name}")
-        node.start()
+        node.serve()
         yield node
 
 
@@ -50,7 +46,7 @@ def refused(program, folder, content, words):
     before = set(folder.iterdir())
     done = subprocess.run([program, "restore", source, f"--data-dir={target}"], capture_output=True, text=True, errors="replace", timeout=120, check=False)
     if done.returncode == 0:
-        execute("rm", "-r", target)
+        output_of("rm", "-r", target)
         return False
     require(done.returncode == 1 and words in done.stderr, f"the restore exits with {done.returncode}: {done.stderr}")
     require(set(folder.iterdir()) == before, f"a refused restore leaves {set(folder.iterdir()) - before}")
@@ -76,7 +72,7 @@ def check_continues(node, revision):
     """A watch from a revision of the former database must fail, so that its client lists again."""
     require(put(node, "new", "1") > revision, "the revision has fallen")
     try:
-        node.call("kv/range", key="AA==", revision=revision)
+        node.call_once("kv/range", key="AA==", revision=revision)
     except Failed as error:
         require("has been compacted" in str(error), str(error))
     else:
@@ -109,7 +105,7 @@ def check_kine(program, folder):
             require(b"/late" in stored(node), "the write-ahead log is ignored")
             check_continues(node, revision + 1000)
             end = time.monotonic() + 60
-            while node.call("kv/range", key=base64.b64encode(b"/brief").decode()).get("kvs"):
+            while node.call_once("kv/range", key=base64.b64encode(b"/brief").decode()).get("kvs"):
                 require(time.monotonic() < end, "a key with a lease does not expire")
                 time.sleep(0.2)
         database.execute("ALTER TABLE kine RENAME TO other")
@@ -164,12 +160,12 @@ def zipped(files):
 
 
 def check_compressed(program, folder):
-    with Node(program, folder) as node:
-        node.start()
+    with fixed_node(program, folder) as node:
+        node.serve()
         for number in range(20):
             put(node, f"key{number}", random.Random(number).randbytes(40_000).hex())
         expected = stored(node)
-        execute(ETCDCTL, f"--endpoints={node.client_url}", "snapshot", "save", folder / "snapshot")
+        output_of(ETCDCTL, f"--endpoints={node.client_url}", "snapshot", "save", folder / "snapshot")
     snapshot, words = (folder / "snapshot").read_bytes(), "source is damaged or incomplete"
     for name, content in (("zip", zipped({"etcd-snapshot-n1-1767225600": snapshot})), ("gzip", gzip.compress(snapshot))):
         (folder / name).mkdir()

@@ -1,10 +1,12 @@
 """A node that crashed after its switch from kine. Its store and its log both name kine as the source, and both have the setting event-guard."""
 
 import json
+import signal
 
 from contents import put, write_round
-from nodes import CLIENT_PORT, ETCDCTL, Node, execute
+from fixed_nodes import CLIENT_PORT, ETCDCTL, fixed_node
 from regent_test import Failed, processes, programs
+from regent_test.checks import output_of
 
 ADDRESS = f"127.0.77.2:{CLIENT_PORT}"
 
@@ -14,17 +16,17 @@ def move_and_switch(node, folder):
     kine = processes.start([programs.tool("kine"), f"--listen-address={ADDRESS}", "--metrics-bind-address=0",
                             f"--endpoint=sqlite://{folder}/kine.db"], folder / "kine.log")
     try:
-        execute(ETCDCTL, f"--endpoints={ADDRESS}", "--dial-timeout=60s", "--command-timeout=60s", "put", "/listed", "value")
-        node.start()
-        node.control("move", "start", f"--from=http://{ADDRESS}")
+        output_of(ETCDCTL, f"--endpoints={ADDRESS}", "--dial-timeout=60s", "--command-timeout=60s", "put", "/listed", "value")
+        node.serve()
+        node.regent("move", "start", f"--from=http://{ADDRESS}")
         put(node, "/forwarded", "value", lease=86400)
-        node.control("move", "switch", "--no-fence", "--quiet-time=0s")
-        node.control("set", "event-guard=off")
+        node.regent("move", "switch", "--no-fence", "--quiet-time=0s")
+        node.regent("set", "event-guard=off")
         write_round(node, 1)
-        node.stop()  # flushes the store
-        node.start()
-        node.control("move", "start", f"--from=http://{ADDRESS}")
-        node.control("set", "event-guard=on")
+        node.stop(signal.SIGTERM)  # flushes the store
+        node.serve()
+        node.regent("move", "start", f"--from=http://{ADDRESS}")
+        node.regent("set", "event-guard=on")
         write_round(node, 2)
     finally:
         processes.kill(kine)
@@ -33,13 +35,13 @@ def move_and_switch(node, folder):
 def check_move(check_data, program, folder, states):
     """Runs `check_data`, and then finishes the move."""
     check_data(program, folder, states)
-    with Node(program, folder) as node:
-        node.start()
-        status = json.loads(node.control("move", "status", "--json"))
+    with fixed_node(program, folder) as node:
+        node.serve()
+        status = json.loads(node.regent("move", "status", "--json"))
         if (status["source"], status["phase"]) != ("kine", "serving"):
             raise Failed(f"the move has become {status}")
-        node.control("move", "finish")
-        node.stop()
-    rows = [row for row in execute(program, "inspect", "store", node.data).splitlines() if "event-guard" in row]
+        node.regent("move", "finish")
+        node.stop(signal.SIGTERM)
+    rows = [row for row in output_of(program, "inspect", "store", node.data).splitlines() if "event-guard" in row]
     if not any('"on"' in row for row in rows):
         raise Failed(f"the setting has become {rows}")

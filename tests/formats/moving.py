@@ -2,10 +2,12 @@
 A later program must read the data without etcd's help, and then use the stored password and fence to return to etcd."""
 
 import shutil
+import signal
 
 from contents import add_user, put, read_state, require_equal, write_round
-from nodes import PASSWORD, PATIENCE_SECONDS, Node, execute
+from fixed_nodes import PASSWORD, fixed_node
 from regent_test import Failed, programs
+from regent_test.checks import PATIENCE_SECONDS, output_of
 
 FILE = "back.db"
 KINDS = ["source", "transition", "revisions", "compaction", "leases", "users", "evidence", "report", "check"]
@@ -13,17 +15,17 @@ TIMEOUT = f"--timeout={PATIENCE_SECONDS}s"
 
 
 def source_in(folder):
-    return Node(programs.tool("etcd"), folder, 2)
+    return fixed_node(programs.tool("etcd"), folder, 2)
 
 
 def return_and_switch(node, folder):
     with source_in(folder) as etcd:
         shutil.rmtree(etcd.data, ignore_errors=True)
-        execute(programs.tool("etcdutl"), "snapshot", "restore", folder / FILE, *etcd.membership())
+        output_of(programs.tool("etcdutl"), "snapshot", "restore", folder / FILE, *etcd.identity())
         (folder / FILE).unlink()
-        etcd.start()
-        node.control("move", "back", "--wait", TIMEOUT)
-        node.control("move", "switch", "--quiet-time=0s", TIMEOUT)
+        etcd.serve()
+        node.regent("move", "back", "--wait", TIMEOUT)
+        node.regent("move", "switch", "--quiet-time=0s", TIMEOUT)
 
 
 def move_and_leave(node, folder):
@@ -31,27 +33,27 @@ def move_and_leave(node, folder):
     (folder / "password").write_text(PASSWORD)
     with source_in(folder) as etcd:
         start = ["move", "start", f"--from={etcd.client_url}", "--user=root", f"--password-file={folder / 'password'}"]
-        etcd.start()
+        etcd.serve()
         add_user(etcd, "root")
-        etcd.call("auth/enable")
+        etcd.call_once("auth/enable")
         write_round(etcd, 1)
-        node.start()
-        node.control(*start)
-        node.stop()  # flushes the store
-        node.start()
-        node.control(*start)
+        node.serve()
+        node.regent(*start)
+        node.stop(signal.SIGTERM)  # flushes the store
+        node.serve()
+        node.regent(*start)
         write_round(node, 2)
         add_user(etcd, "in the log")
-        node.control("move", "switch", "--quiet-time=0s")
+        node.regent("move", "switch", "--quiet-time=0s")
     put(node, "switched", "only in the log")
-    node.control("move", "back", folder / FILE)
+    node.regent("move", "back", folder / FILE)
     return_and_switch(node, folder)
-    node.control("move", "back", folder / FILE)
+    node.regent("move", "back", folder / FILE)
 
 
 def require_all_commands(node):
     """The second start of the move follows the flush."""
-    log = execute(node.program, "inspect", "log", node.data)
+    log = output_of(node.program, "inspect", "log", node.data)
     replayed = log[log.rindex('"move_source"'):]
     if missing := [kind for kind in KINDS if f'"move_{kind}"' not in replayed]:
         raise Failed(f"the log lacks the commands {missing}")
@@ -59,10 +61,10 @@ def require_all_commands(node):
 
 def check_move(check_data, program, folder, states):
     """Finishes the move, and then runs `check_data`."""
-    with Node(program, folder) as node:
+    with fixed_node(program, folder) as node:
         require_all_commands(node)
-        node.start()
+        node.serve()
         require_equal("on the way back", states[node.name], read_state(node))
         return_and_switch(node, folder)
-        node.control("move", "finish")
+        node.regent("move", "finish")
     check_data(program, folder, states)

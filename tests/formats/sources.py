@@ -7,6 +7,7 @@ import os
 import random
 import re
 import shutil
+import signal
 import sqlite3
 import subprocess
 import tarfile
@@ -15,9 +16,10 @@ import threading
 from pathlib import Path
 
 from contents import put
-from foreign import FOLDER, check_continues, pack, replay, require, stored, zipped
-from nodes import ETCDCTL, PATIENCE_SECONDS, Node, execute
+from fixed_nodes import ETCDCTL, fixed_node
+from foreign import FOLDER, check_continues, pack, replay, stored, zipped
 from regent_test import programs
+from regent_test.checks import PATIENCE_SECONDS, output_of, require
 
 PAGE = 4096
 BUMP = ("--bump-revision=1000", "--mark-compacted")
@@ -75,17 +77,17 @@ class Restores:
         return done
 
     def accepts(self, source, expected, *warnings, wrapper=(), is_incomplete=False):
-        with Node(self.program, self.place()) as node:
+        with fixed_node(self.program, self.place()) as node:
             if is_incomplete:
-                done = self.run(source, node.membership())
+                done = self.run(source, node.identity())
                 require(done.returncode == 1 and all(words in done.stderr for words in (*warnings, "--allow-incomplete")) and not node.data.exists(),
                         f"an incomplete source is not refused: {done.stderr}")
-            done = self.run(source, [*node.membership(), *BUMP, *["--allow-incomplete"] * is_incomplete], wrapper)
+            done = self.run(source, [*node.identity(), *BUMP, *["--allow-incomplete"] * is_incomplete], wrapper)
             require(done.returncode == 0, f"{source} is refused: {done.stderr}")
             require(all(words in done.stderr for words in warnings) and bool(warnings) == ("warning" in done.stderr),
                     f"expected the warnings {warnings}, got: {done.stderr}")
             require(not (node.data / "restoring").exists(), "unpacked files remain")
-            node.start()
+            node.serve()
             keys = stored(node)
             require(values(keys) == expected, f"the keys of {source} differ")
             check_continues(node, max(facts[2] for facts in keys.values()) + 999)
@@ -123,14 +125,14 @@ def values(keys):
 
 def etcd_snapshot(etcd):
     put(etcd, "state", "old")
-    execute(ETCDCTL, f"--endpoints={etcd.client_url}", "snapshot", "save", etcd.data.with_name("snapshot"))
+    output_of(ETCDCTL, f"--endpoints={etcd.client_url}", "snapshot", "save", etcd.data.with_name("snapshot"))
     return etcd.data.with_name("snapshot").read_bytes(), values(stored(etcd))
 
 
 def check_containers(program, folder):
     restores = Restores(program, folder)
-    with Node(programs.tool("etcd"), restores.place()) as etcd:
-        etcd.start()
+    with fixed_node(programs.tool("etcd"), restores.place()) as etcd:
+        etcd.serve()
         snapshot, expected = etcd_snapshot(etcd)
     kine, k3s = restores.vacuumed(), fixture("kine-killed.tar.gz")
     kine_keys = restores.rows({"db/state.db": kine})[0]
@@ -145,7 +147,7 @@ def check_containers(program, folder):
     restores.accepts(restores.file(gzip.compress(kine)), kine_keys)
     restores.accepts(restores.file(zipped({"saved/": b"", "saved/x": snapshot})), expected)
     forced = restores.directory({"a": kine})
-    execute("zip", "--force-zip64", "--junk-paths", forced / "a.zip", forced / "a")  # zip also writes this format for a pipe
+    output_of("zip", "--force-zip64", "--junk-paths", forced / "a.zip", forced / "a")  # zip also writes this format for a pipe
     zip64 = (forced / "a.zip").read_bytes()
     restores.accepts(restores.file(zip64), kine_keys)
     restores.refuses(restores.file(zip64.replace(zip64[14:18], b"\1\2\3\4")), "damaged")  # both copies of the checksum
@@ -172,17 +174,17 @@ def check_containers(program, folder):
 def check_own_backups(program, folder):
     restores = Restores(program, folder)
     backups = restores.directory({})
-    with Node(program, restores.place()) as node:
-        node.start(f"--backup-dir={backups}")
+    with fixed_node(program, restores.place()) as node:
+        node.serve(f"--backup-dir={backups}")
         for value in ("old", "new"):
             put(node, "state", value)
-            node.control("backup")
+            node.regent("backup")
         expected = values(stored(node))
     for source in restores.containers(read_tree(backups, "")):
         restores.accepts(source, expected)
     restores.refuses(node.data, "data directory of Regent")
-    with Node(program, restores.place(), healing=True) as node:
-        execute(program, "restore", backups, "--self-healing", *node.membership())
+    with fixed_node(program, restores.place(), healing=True) as node:
+        output_of(program, "restore", backups, "--self-healing", *node.identity())
         require((node.data / "mode").read_text().startswith("self-healing 1"), "the restore does not store --self-healing")
     return restores.count
 
@@ -190,19 +192,19 @@ def check_own_backups(program, folder):
 def check_etcd_directory(program, folder):
     """k3s with etcd. All other data in its directory is older."""
     restores = Restores(program, folder)
-    with Node(programs.tool("etcd"), restores.place()) as etcd:
-        etcd.start()
+    with fixed_node(programs.tool("etcd"), restores.place()) as etcd:
+        etcd.serve()
         snapshot, _ = etcd_snapshot(etcd)
         put(etcd, "state", "new")
         expected = values(stored(etcd))
         done = subprocess.run([program, "restore", etcd.data, f"--data-dir={folder}/early"], capture_output=True, text=True, check=False)
         require("still running" in done.stderr, f"a running etcd is restored: {done.stderr}")
-        etcd.stop()
+        etcd.stop(signal.SIGTERM)
         # The log's files are mostly preallocated zeroes.
         current = {name: content[:1 << 20] for name, content in read_tree(etcd.data, "db/etcd/").items()}
-        etcd.start()
-        etcd.call("cluster/member/add", peerURLs=["http://127.0.77.2:23800"], isLearner=True)
-        etcd.stop()
+        etcd.serve()
+        etcd.call_once("cluster/member/add", peerURLs=["http://127.0.77.2:23800"], isLearner=True)
+        etcd.stop(signal.SIGTERM)
     restores.accepts(etcd.data, expected, "one of 2 members")
     stale, database = {"db/state.db": restores.vacuumed()}, "db/etcd/member/snap/db"
     old = stale | {"db/snapshots/daily": snapshot, "db/etcd-old-1/member/snap/db": snapshot[:-32]}
@@ -226,7 +228,7 @@ def read_only(top):
     """Returns a command that runs another one without the right to write to `top`."""
     if os.geteuid() == 0:
         return ("unshare", "--mount", "sh", "-c", 'mount --bind -o ro "$0" "$0" && exec "$@"', top)
-    execute("chmod", "-R", "a-w", top)
+    output_of("chmod", "-R", "a-w", top)
     return ()
 
 
@@ -269,11 +271,11 @@ def check_kine_in_use(program, folder):
             added.extend(names)
 
     writer = threading.Thread(target=write)
-    writer.start()
+    writer.serve()
     try:
         for _ in range(5):
             before = len(added)
-            said = execute(program, "restore", source, f"--data-dir={restores.place()}")
+            said = output_of(program, "restore", source, f"--data-dir={restores.place()}")
             found = int(re.search(r"with (\d+) keys", said)[1]) - first
             require(found >= before and found % 2 == 0, f"{found} new keys are restored after {before} were written")
     finally:

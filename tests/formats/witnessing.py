@@ -9,8 +9,8 @@ from pathlib import Path
 sys.path.append(str(Path(__file__).resolve().parents[1] / "archive"))
 
 from contents import differences, read_history, write_round
+from fixed_nodes import fixed_node
 from mock_bucket import MockBucket
-from nodes import Node
 from regent_test import Failed
 
 FILE = "witness.json"
@@ -21,17 +21,17 @@ def make_pact(nodes, folder):
     backups = [f"--backup-dir={folder}/backups", "--backup-interval=0"]
     (folder / "backups").mkdir()
     with MockBucket(folder, ADDRESS) as bucket:
-        nodes[0].start(*backups)
-        nodes[1].start("--join=" + json.loads(nodes[0].control("token", "--json"))["join"], *backups)
+        nodes[0].serve(*backups)
+        nodes[1].serve("--join=" + json.loads(nodes[0].regent("token", "--json"))["join"], *backups)
         write_round(nodes[0], 1)
-        nodes[0].control("witness", "start", *bucket.flags("site"))
+        nodes[0].regent("witness", "start", *bucket.flags("site"))
         write_round(nodes[1], 2)
         for node in nodes:
-            node.control("backup")  # flushes the store
-        nodes[0].control("drain", "n2")
-        nodes[0].control("undrain", "n2")
+            node.regent("backup")  # flushes the store
+        nodes[0].regent("drain", "n2")
+        nodes[0].regent("undrain", "n2")
         for node in nodes:
-            node.control("status", "--wait=ha")
+            node.regent("status", "--wait=ha")
         write_round(nodes[0], 3)
         (folder / FILE).write_text(json.dumps({name: body.decode() for name, body in dict(bucket.stored).items()}))
 
@@ -47,8 +47,8 @@ def check_pact(check_directories, program, folder, states):
     """One member alone must win with the old setting and the old check-ins."""
     alone = folder / "alone"
     shutil.copytree(folder / "n2", alone / "n2")
-    with old_bucket(folder), Node(program, alone, 2, healing=True) as node:
-        node.start()
+    with old_bucket(folder), fixed_node(program, alone, 2, healing=True) as node:
+        node.serve()
         found = read_history(node, states["n2"]["revision"])
         node.stop(signal.SIGKILL)
     if not found or (differing := differences({name: states["n2"].get(name) for name in found}, found)):

@@ -7,7 +7,7 @@ import subprocess
 import time
 
 import full_disk
-from harness import Loss, Server, Writers, tool, verify
+from harness import Loss, Writers, crash_node, start_server, stop_server, tool, verify
 from regent_test import Failed
 
 WRITERS, WRITES = 8, 60
@@ -35,12 +35,12 @@ class Run:
         open(self.record, "w").close()
         library = os.path.join(os.path.dirname(os.path.dirname(tool("crash_client"))), "ioerr/libfailcall.so")
         # Use the same addresses for all starts, because the member id depends on them.
-        self.server = server = Server(self.binary, os.path.join(self.folder, "data"), self.log)
+        self.server = server = crash_node(self.binary, os.path.join(self.folder, "data"), self.log)
         server.wrapper = ["env", f"LD_PRELOAD={library}", f"FAIL_BELOW={self.below}", f"FAIL_NTH={self.number}",
                               f"FAIL_AS={self.how}", f"FAIL_REPORT={self.report}"]
         try:
             try:
-                server.start(seconds=30)
+                start_server(server, seconds=30)
                 self.started = True
             except Failed:
                 if server.process.poll() is None:
@@ -119,16 +119,16 @@ class Run:
         if self.ended_by_itself and self.exit_code == 0:
             raise Loss(f"{self}: {kind} of {path} failed and the process ended with 0")
         server = self.server
-        server.wrapper, server.process = [], None
+        server.wrapper = []
         try:
             try:
-                server.start()
+                start_server(server)
             except Failed as failure:
                 raise Loss(f"{self}: no start afterwards: {failure}") from None
             if self.acknowledged() > 0:
                 verify(server.endpoint, self.record, 0)
         finally:
-            server.stop()
+            stop_server(server)
         return "ended" if self.ended_by_itself else "went on"
 
     def check_never_again(self, path):

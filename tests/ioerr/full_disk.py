@@ -6,7 +6,7 @@ import signal
 import subprocess
 import time
 
-from harness import Loss, Server, Writers, verify
+from harness import Loss, Writers, crash_node, start_server, stop_server, verify
 from regent_test import Failed, programs
 from regent_test.clients import fetch, plain, text
 from regent_test.mounts import mounted, tmpfs
@@ -95,10 +95,10 @@ def puts_until_refused(server, count=400):
 def full_disk(folder, options, kind="tmpfs"):
     """RK-59: the disk fills up under load. Reads and deletes still work, with free space also writes."""
     with SmallDisk(folder, kind, 128) as disk:
-        server = Server(options.server, os.path.join(disk.path, "data"), os.path.join(folder, "server.log"))
+        server = crash_node(options.server, os.path.join(disk.path, "data"), os.path.join(folder, "server.log"))
         record = os.path.join(folder, "record.txt")
         try:
-            server.start()
+            start_server(server)
             acknowledged = load_until_full(server, disk, record)
             large, error = puts_until_refused(server)
             if NO_SPACE not in error:
@@ -109,23 +109,23 @@ def full_disk(folder, options, kind="tmpfs"):
             if server.process.wait(60) != -signal.SIGTERM:
                 raise Loss(f"the end on a full disk: {server.process.returncode}; {server.log_tail()}")
             disk.fill()
-            server.start()
+            start_server(server)
             reads_while_full(server, record, large)
             server.kill()
-            server.start()
+            start_server(server)
             reads_while_full(server, record, large)
             disk.free()
             after = goes_on(server)
             verify(server.endpoint, record, 0)
             server.kill()
-            server.start()
+            start_server(server)
             verify(server.endpoint, record, 0)
             if read(server, "after") != after:
                 raise Loss("what was written when there was space again is gone")
             if large > 0 and read(server, "large-0") is None:
                 raise Loss("large-0 is gone")
         finally:
-            server.stop()
+            stop_server(server)
     return f"{kind}: {acknowledged} writes acknowledged before, {large} large ones while it filled up, none lost; it went on"
 
 
@@ -202,27 +202,27 @@ def full_disk_etcd(folder, options):
     if not os.path.exists(binary):
         raise Failed(f"{binary} is missing; tests/tools/build etcd builds it")
     with SmallDisk(folder, "tmpfs", 256) as disk:  # etcd's two segments of 64 MB must fit after the space is freed
-        server = Server(binary, os.path.join(disk.path, "data"), os.path.join(folder, "server.log"))
+        server = crash_node(binary, os.path.join(disk.path, "data"), os.path.join(folder, "server.log"))
         try:
-            server.start()
+            start_server(server)
             expect(put(server, "before"), "the first put")
             disk.fill()
             large, error = puts_until_refused(server)
             alive = server.process.poll() is None
             ended = "goes on" if alive else f"ends with {server.process.returncode}"
-            server.stop()
+            stop_server(server)
             try:
-                server.start(seconds=15)
+                start_server(server, seconds=15)
                 again = "starts on the full disk"
             except Failed:
                 again = "does not start on the full disk"
-            server.stop()
+            stop_server(server)
             disk.free()
-            server.start()
+            start_server(server)
             if read(server, "before") != "v":
                 raise Failed("etcd lost the first put")
         finally:
-            server.stop()
+            stop_server(server)
     return f"etcd: {large} large puts, then {error.strip()[:120]!r}; it {ended}, {again}"
 
 
@@ -235,13 +235,13 @@ def killed_on_a_full_disk(folder, options):
     reserve, it must name the reason: it must not look like damage."""
     with SmallDisk(folder, "tmpfs", 160) as disk:
         data, refusal = os.path.join(disk.path, "data"), "it starts"
-        server = Server(options.server, data, os.path.join(folder, "server.log"))
+        server = crash_node(options.server, data, os.path.join(folder, "server.log"))
         try:
-            server.start()
+            start_server(server)
             expect(put(server, "before"), "the first put")
             disk.fill()
             server.kill()
-            server.start()
+            start_server(server)
             if read(server, "before") != "v":
                 raise Loss("the put is gone after a start on the full disk")
             server.kill()
@@ -249,13 +249,13 @@ def killed_on_a_full_disk(folder, options):
                 os.remove(reserve)
             disk.fill()
             try:
-                server.start(seconds=15)
+                start_server(server, seconds=15)
             except Failed as failure:
                 refusal = str(failure)
             if "free some disk space" not in refusal:
                 raise Failed(f"a start without any space must name the reason: {refusal}")
         finally:
-            server.stop()
+            stop_server(server)
     return "it started with its reserve; without it, it asked for disk space"
 
 

@@ -9,7 +9,7 @@ import signal
 import time
 
 from full_disk import NO_SPACE, SmallDisk, call, disarm, expect, goes_on
-from harness import Loss, Server
+from harness import Loss, crash_node, start_server, stop_server
 from regent_test import Failed
 from regent_test.clients import text
 
@@ -21,12 +21,12 @@ PATIENCE = 120
 @contextlib.contextmanager
 def serving(folder, options, kind):
     with SmallDisk(folder, kind, VOLUME_MEGABYTES) as disk:
-        server = Server(options.server, os.path.join(disk.path, "data"), os.path.join(folder, "server.log"))
+        server = crash_node(options.server, os.path.join(disk.path, "data"), os.path.join(folder, "server.log"))
         try:
-            server.start()
+            start_server(server)
             yield disk, server
         finally:
-            server.stop()
+            stop_server(server)
 
 
 def put_megabytes(server, chance, megabytes, value_bytes):
@@ -45,7 +45,7 @@ def put_megabytes(server, chance, megabytes, value_bytes):
 
 def store_megabytes(server):
     total = 0
-    for path in glob.glob(os.path.join(server.data_folder, "member/store-0*/*")):
+    for path in glob.glob(os.path.join(server.data, "member/store-0*/*")):
         with contextlib.suppress(FileNotFoundError):
             total += os.path.getsize(path)
     return total // 10**6
@@ -67,7 +67,7 @@ def await_store_below(server, megabytes):
 def survives_a_kill(server):
     before = expect(call(server, "maintenance/hashkv", {}, PATIENCE), "hashing")["hash"]
     server.kill()
-    server.start()
+    start_server(server)
     if expect(call(server, "maintenance/hashkv", {}, PATIENCE), "hashing")["hash"] != before:
         raise Loss("the data differs after a restart")
 
@@ -96,10 +96,10 @@ def flush_waits(folder, options):
     chance = random.Random(options.seed)
     with serving(folder, options, "tmpfs") as (disk, server):
         put_megabytes(server, chance, 1, 50_000)
-        server.stop()
-        store = glob.glob(os.path.join(server.data_folder, "member/store-0*"))[0]
+        stop_server(server)
+        store = glob.glob(os.path.join(server.data, "member/store-0*"))[0]
         shutil.copytree(store, os.path.join(folder, "early"))
-        server.start()
+        start_server(server)
         put_megabytes(server, chance, 50, 50_000)  # more than a memtable, less than a segment of the log
         before = expect(call(server, "maintenance/hashkv", {}, PATIENCE), "hashing")["hash"]
         server.kill()
@@ -107,8 +107,8 @@ def flush_waits(folder, options):
         shutil.copytree(os.path.join(folder, "early"), store)
         disk.fill()
         for is_last in (False, True):
-            os.remove(server.log_path)
-            server.start()
+            os.remove(server.log)
+            start_server(server)
             deadline = time.monotonic() + PATIENCE
             while "the store waits for free space" not in server.logged():
                 if time.monotonic() > deadline or server.process.poll() is not None:

@@ -8,8 +8,9 @@ import threading
 import time
 import uuid
 
-from hosts import eventually, require
+from hosts import eventually
 from nodes import DATA, await_node
+from regent_test.checks import require
 
 MAPS = "/api/v1/namespaces/default/configmaps"
 

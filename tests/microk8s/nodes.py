@@ -6,7 +6,8 @@ import tarfile
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from hosts import ROOT, SHARE, WORK, booted, eventually, execute, make_base, require
+from hosts import ROOT, SHARE, WORK, booted, eventually, make_base
+from regent_test.checks import output_of, require
 
 HERE = Path(__file__).resolve().parent
 FILES = SHARE / "microk8s"
@@ -27,25 +28,25 @@ WantedBy=multi-user.target
 
 def prepare(server, snap):
     if not all(map(shutil.which, ("debootstrap", "systemd-nspawn"))):
-        execute("apt-get", "install", "--yes", "--no-install-recommends", "debootstrap", "systemd-container")
+        output_of("apt-get", "install", "--yes", "--no-install-recommends", "debootstrap", "systemd-container")
     make_base("bookworm")
     shutil.rmtree(FILES, ignore_errors=True)
     FILES.mkdir(parents=True)
-    execute("cp", "-a", f"{snap or HERE / 'stand_in'}/.", FILES / "snap")
+    output_of("cp", "-a", f"{snap or HERE / 'stand_in'}/.", FILES / "snap")
     if not snap:
         python = WORK / "python-3.8"  # the oldest one in a supported snap
         if not (python / "bin/python3").exists():
-            execute("micromamba", "create", "--yes", "--prefix", python, "--override-channels", "--channel", "conda-forge", "python=3.8")
-        execute("cp", "-al", python, FILES / "snap/usr")
+            output_of("micromamba", "create", "--yes", "--prefix", python, "--override-channels", "--channel", "conda-forge", "python=3.8")
+        output_of("cp", "-al", python, FILES / "snap/usr")
         for group, program in (("kine", "kine"), ("etcd", "etcdctl")):
-            execute(ROOT / "tests/tools/build", group)
+            output_of(ROOT / "tests/tools/build", group)
             shutil.copy(ROOT / "out/tools" / program, FILES / "snap/bin")
-    kubernetes = Path(execute(ROOT / "tests/tools/packaged", "1.34.3").strip())
+    kubernetes = Path(output_of(ROOT / "tests/tools/packaged", "1.34.3").strip())
     for program in ("kube-apiserver", "kubectl"):
         shutil.copy(kubernetes / program, FILES / "snap")
     with tarfile.open(FILES / "regent-test-microk8s.tar.gz", "w:gz", compresslevel=1, dereference=True) as archive:
         archive.add(ROOT / "deploy/microk8s", "regent-microk8s")
-        archive.add(server, "regent-microk8s/addons/regent/bin/regent-" + execute("dpkg", "--print-architecture").strip())
+        archive.add(server, "regent-microk8s/addons/regent/bin/regent-" + output_of("dpkg", "--print-architecture").strip())
 
 
 def install_snap(host):

@@ -4,8 +4,9 @@ import json
 import re
 
 from clients import create, moving, stored, uses, writing
-from hosts import eventually, require
+from hosts import eventually
 from nodes import DATA, STATE, await_node, cluster, follow
+from regent_test.checks import require
 
 KUBELITE = "snap.microk8s.daemon-kubelite"
 MIGRATOR = "/snap/microk8s/current/bin/k8s-dqlite"

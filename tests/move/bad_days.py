@@ -2,10 +2,8 @@
 import os
 import shutil
 
-from regent_test.healing_nodes import until
+from regent_test.checks import execute, refused, require, succeeded, until
 from sides import Etcd, Regent
-from stage import execute, refused, succeeded
-from unvisited import require
 
 
 def rights_while_differing(site):

@@ -7,11 +7,9 @@ import re
 import time
 
 from kubernetes import NAMESPACE, ApiServer, Objects
-from regent_test.healing_nodes import PATIENCE_SECONDS, until
+from regent_test.checks import PATIENCE_SECONDS, refused, require, succeeded, until
 from regent_test.ports import free_ports
 from sides import Etcd, Regent
-from stage import refused, succeeded
-from unvisited import require
 
 # An election on a busy machine would fail requests, whatever the move does.
 PATIENT = ["--election-timeout=3000"]

@@ -7,11 +7,10 @@ import time
 from pathlib import Path
 
 from names import replaced
+from regent_test.checks import PATIENCE_SECONDS, require, until
 from regent_test.clients import fetch, text
-from regent_test.healing_nodes import PATIENCE_SECONDS, until
 from sides import ALL_KEYS, Etcd, Regent
 from time_limits import allowed
-from unvisited import require
 from valve import Valve
 
 SMALL_LIST = {"key": text("small/"), "range_end": text("small0")}

@@ -3,11 +3,9 @@ import os
 from pathlib import Path
 
 from regent_test import processes
+from regent_test.checks import refused, require, until
 from regent_test.clients import text
-from regent_test.healing_nodes import until
 from sides import QUIET, Etcd, Regent
-from stage import refused
-from unvisited import require
 
 
 def put_all(member, keys):
@@ -49,7 +47,7 @@ def killed_while_copying(site):
     etcd, regent = Etcd(site), Regent(site, 3)
     for number in range(100):
         last = etcd.first.put(f"large/{number}", os.urandom(1 << 20))
-    command = [regent.last.program, "move", "start", "--from=" + etcd.urls, "--data-dir=" + regent.last.data]
+    command = [regent.last.program, "move", "start", "--from=" + etcd.urls, f"--data-dir={regent.last.data}"]
     site.callback(processes.kill, processes.start(command, site.folder / "start.log"))
     copied = until(lambda: (revision := int(regent.first.call("maintenance/status")["header"]["revision"])) > 2 and revision, "a part of the copy", 0.005)
     regent.kill()

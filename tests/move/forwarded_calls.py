@@ -4,10 +4,9 @@ import contextlib
 import json
 
 from canaries import must_fail
+from regent_test.checks import require, until
 from regent_test.clients import text
-from regent_test.healing_nodes import until
 from sides import ALL_KEYS, Etcd, Regent
-from unvisited import require
 from valve import Valve
 
 OF_THE_SERVER = ("cluster_id", "member_id", "raft_term")

@@ -10,11 +10,10 @@ import time
 from control_plane import Requests, api_server, count_lists
 from kine_server import Kine, change, comparable
 from network import Network
+from regent_test.checks import refused, require, succeeded, until
 from regent_test.clients import plain, text
-from regent_test.healing_nodes import until
+from regent_test.clusters import leader_of
 from sides import QUIET, Etcd, Regent, ask_node
-from stage import leader_of, refused, succeeded
-from unvisited import require
 
 NO_FENCE = "--no-fence"
 

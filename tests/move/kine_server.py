@@ -6,11 +6,10 @@ import sqlite3
 import subprocess
 
 from regent_test import programs
+from regent_test.checks import PATIENCE_SECONDS, execute, succeeded
 from regent_test.clients import text
-from regent_test.healing_nodes import PATIENCE_SECONDS
 from regent_test.ports import free_ports
 from regent_test.server_process import ServerProcess
-from stage import execute, succeeded
 
 HEALTH = text("/registry/health")
 

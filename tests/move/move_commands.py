@@ -11,12 +11,10 @@ import time
 from kine_server import change
 from load import Load
 from regent_test import processes, programs
+from regent_test.checks import refused, require, succeeded, until
 from regent_test.clients import text
-from regent_test.healing_nodes import until
 from regent_test.ports import free_ports
 from sides import QUIET, Etcd, Regent, ask_node
-from stage import refused, succeeded
-from unvisited import require
 
 
 def whole_move(site):
@@ -49,9 +47,9 @@ def whole_move(site):
 @contextlib.contextmanager
 def unbroken_watch(member):
     """A watch of etcd's own client must get each revision once, and in order. Each must have one event."""
-    log = member.site.folder / f"watch-{member.name}.log"
+    log = member.cluster.site.folder / f"watch-{member.name}.log"
     watch = processes.start([programs.tool("etcdctl"), "--endpoints=" + member.client_url, "watch", "", "--prefix", "--rev=2", "--write-out=json"], log)
-    member.site.callback(processes.kill, watch)
+    member.cluster.site.callback(processes.kill, watch)
 
     def revisions():
         return [int(number) for number in re.findall(r'"mod_revision":(\d+),', log.read_text())]
@@ -151,7 +149,7 @@ def equal_cluster_ids(site):
         made = kind(site, *arguments)
         made.kill()
         shutil.rmtree(made.first.data)
-        made.first.identity = [f"--data-dir={made.first.data}"]
+        made.first.identity = lambda: [f"--data-dir={made.first.data}"]
         made.start()
         return made
 

@@ -9,12 +9,11 @@ from pathlib import Path
 from following import put_all
 from network import Network
 from regent_test import processes, programs
+from regent_test.checks import PATIENCE_SECONDS, execute, refused, require, succeeded, until
 from regent_test.clients import fetch, text
-from regent_test.healing_nodes import PATIENCE_SECONDS, until
+from regent_test.clusters import leader_of
 from sides import QUIET, Etcd, Regent
-from stage import execute, leader_of, refused, succeeded
 from two_writers import for_versions, require_waiting
-from unvisited import require
 from valve import Valve
 
 
@@ -36,7 +35,7 @@ def fence_that_remains(site):
     regent.follow(valve := site.enter_context(Valve(etcd.urls)))
     plan = succeeded(regent.move("switch", QUIET, "--dry-run"))
     valve.closes_when = etcd.alarms
-    command = [regent.first.program, "move", "switch", QUIET, "--data-dir=" + regent.first.data]
+    command = [regent.first.program, "move", "switch", QUIET, f"--data-dir={regent.first.data}"]
     site.callback(processes.kill, processes.start(command, site.folder / "switch.log"))
     until(lambda: not valve.is_open.is_set(), "the fence", pause=0.01)
     regent.kill()
@@ -157,7 +156,7 @@ def member_that_never_started(site):
     etcd.kill()
     for member, command in zip(etcd.members, commands, strict=True):
         shutil.rmtree(member.data)
-        succeeded(execute(programs.tool("etcdutl"), *shlex.split(command + member.data)))
+        succeeded(execute(programs.tool("etcdutl"), *shlex.split(command + str(member.data))))
     etcd.start()
     succeeded(regent.move("back", "--wait"))
     return f"etcd takes revision {etcd.first.put('after', '1')}"

@@ -1,6 +1,5 @@
 """A store follows a real etcd by its snapshots alone, with interruptions and compactions. Their hashes must become equal."""
 import collections
-import contextlib
 import shutil
 import subprocess
 
@@ -84,7 +83,6 @@ def differences(follower):
 def first_difference(options, bug):
     help_text = subprocess.run([options.etcd, "--help"], capture_output=True, text=True, check=False)
     experimental = "experimental-" if "--experimental-compaction-batch-limit" in help_text.stdout + help_text.stderr else ""
-    with (contextlib.closing(EtcdCluster(options, 1, ["--max-txn-ops=10000", f"--{experimental}compaction-batch-limit=60"])) as etcd,
+    with (EtcdCluster(options, 1, ["--max-txn-ops=10000", f"--{experimental}compaction-batch-limit=60"]) as etcd,
           subprocess.Popen([options.programs / "copy_snapshots"], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as process):
-        etcd.restart()
         return next(filter(None, differences(Follower(etcd, process, bug))), None)

@@ -1,5 +1,4 @@
 """Compares the model of a move's source (source_model.h) with three members of a real etcd."""
-import contextlib
 import itertools
 import random
 import subprocess
@@ -22,11 +21,11 @@ class Source(EtcdCluster):
 
     def survey(self):
         """Returns the fences, the revision, the leases and the number of roles."""
-        port = self.random.choice(self.ports)
-        return (sorted(int(alarm["memberID"]) - FENCE_IDS for alarm in self.call("maintenance/alarm", port).get("alarms", [])),
-                int(self.call("kv/range", port, key=text("any"))["header"]["revision"]),
-                {lease["ID"] for lease in self.call("lease/leases", port).get("leases", [])},
-                len(self.call("auth/role/list", port).get("roles", [])))
+        member = self.random.choice(self.members)
+        return (sorted(int(alarm["memberID"]) - FENCE_IDS for alarm in self.call("maintenance/alarm", member).get("alarms", [])),
+                int(self.call("kv/range", member, key=text("any"))["header"]["revision"]),
+                {lease["ID"] for lease in self.call("lease/leases", member).get("leases", [])},
+                len(self.call("auth/role/list", member).get("roles", [])))
 
     def put(self, number):
         return self.call("kv/put", key=text(f"k{number}"))
@@ -78,9 +77,8 @@ def script(seed):
 
 
 def first_difference(options, alarm):
-    with (contextlib.closing(Source(options, alarm)) as source,
+    with (Source(options, alarm) as source,
           subprocess.Popen([options.programs / "source_model"], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as model):
-        source.restart()
         leases_before, lease_changes = set(), 0
         for step, (name, number) in enumerate(script(options.seed)):
             print(KINDS[name], number, file=model.stdin, flush=True)

@@ -6,10 +6,8 @@ from pathlib import Path
 
 from canaries import must_fail
 from regent_test import programs
-from regent_test.healing_nodes import PATIENCE_SECONDS, until
+from regent_test.checks import PATIENCE_SECONDS, execute, refused, require, succeeded, until
 from sides import PASSWORD, Etcd, Regent
-from stage import execute, refused, succeeded
-from unvisited import require
 
 PRIVATE = "only-for-root"
 TRANSACTIONS = ["\nput private stolen\n\n\n", "\nget private\n\n\n", 'value("private") = "guess"\n\nput alice/guess right\n\n\n',
@@ -19,7 +17,7 @@ TRANSACTIONS = ["\nput private stolen\n\n\n", "\nget private\n\n\n", 'value("pri
 def require_denial(member, user, command, lines=""):
     """A watch that is wrongly allowed ends with its first event, because `false` fails."""
     words = [programs.tool("etcdctl"), "--endpoints=" + member.client_url, f"--command-timeout={PATIENCE_SECONDS}s",
-             f"--dial-timeout={PATIENCE_SECONDS}s", *member.site.credentials(user), *command.split()]
+             f"--dial-timeout={PATIENCE_SECONDS}s", *member.credentials(user), *command.split()]
     done = subprocess.run(words, input=lines, capture_output=True, text=True, timeout=PATIENCE_SECONDS, check=False)
     is_denied = done.returncode != 0 and any(text in done.stderr for text in ("permission denied", "user name is empty", "user name not found"))
     require(is_denied and PRIVATE not in done.stdout, f"{member.name} does not deny {user} {command} {lines!r}: {done.stdout}{done.stderr}")

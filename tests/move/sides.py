@@ -7,12 +7,11 @@ import re
 import shutil
 
 import certificates
+from machines import SocketClient
 from regent_test import Failed, programs
-from regent_test.clients import Client
-from regent_test.healing_nodes import PATIENCE_SECONDS, form_cluster, until
+from regent_test.checks import PATIENCE_SECONDS, execute, refused, require, succeeded, until
+from regent_test.clusters import Cluster
 from regent_test.runner import Workspace
-from stage import Node, execute, refused, succeeded
-from unvisited import SocketClient, require
 
 NEWEST = "3.7"
 ALL_KEYS = {"key": "AA==", "range_end": "AA=="}
@@ -20,66 +19,27 @@ PASSWORD = "correct-horse-battery"  # of all users
 QUIET = "--quiet-time=1s"
 
 
-class Server(Node):
-    """A member of either side. With TLS, only etcdctl reaches it, because the JSON API refuses certificates of users."""
+class Side(Cluster):
+    """With TLS, only etcdctl reaches its members, because the JSON API refuses certificates of users."""
 
-    def __init__(self, site, program, name, flags):
-        super().__init__(program, site.folder, name, (*site.server_flags, *flags))
-        self.site, self.host = site, site.network.address(name) if site.network else "127.0.0.1"
-        self.client_url = f"{'https' if site.server_flags else 'http'}://{self.host}:{self.client_port}"
-        self.peer_url = f"http://{self.host}:{self.peer_port}"
-        self.identity = []  # the flags that a restore needs, too; none for a self-healing node
-
-    def start(self, *flags):
-        if not self.identity:
-            super().start(*flags)
-            return
-        self.spawn([self.program, *self.identity, f"--listen-peer-urls={self.peer_url}", f"--listen-client-urls={self.client_url}",
-                    f"--advertise-client-urls={self.client_url}", *self.flags, *flags], namespace=self.site.network and self.name)
-
-    def client(self, timeout=PATIENCE_SECONDS):
-        return Client(self.host, self.client_port, timeout)
-
-    def etcdctl(self, *words, user="root"):
-        return super().etcdctl(f"--dial-timeout={PATIENCE_SECONDS}s", *self.site.credentials(user), *words)
-
-    def ask(self, *words):
-        return json.loads(succeeded(self.etcdctl(*words, "--write-out=json")).splitlines()[-1])
-
-    def revision(self):
-        return self.ask("get", "nothing")["header"]["revision"]
-
-
-class Side:
-    def __init__(self, site, program, names, flags):
-        self.site, self.members = site, [site.enter_context(Server(site, program, name, flags)) for name in names]
-        self.first, self.urls = self.members[0], ",".join(member.client_url for member in self.members)
-
-    def start_with_flags(self):
-        peers = ",".join(f"{member.name}={member.peer_url}" for member in self.members)
+    def __init__(self, site, program, name, size, flags, healing=False):
+        super().__init__(program, site.folder / f"side-{name}", size, (*site.server_flags, *flags), healing=healing, network=site.network, prefix=name)
         for member in self.members:
-            member.identity = [f"--name={member.name}", f"--data-dir={member.data}", f"--initial-cluster={peers}",
-                               f"--initial-advertise-peer-urls={member.peer_url}"]
-        self.start()
+            member.client_scheme = "https" if site.server_flags else "http"
+            member.client_timeout, member.credentials = PATIENCE_SECONDS, site.credentials
+        self.site, self.first, self.urls = site, self.members[0], ",".join(member.client_url for member in self.members)
+        site.enter_context(self)
 
-    def start(self):
-        """Starts the members that do not run, and waits until all have a quorum."""
-        for member in self.members:
-            if not member.running():
-                member.start()
+    def await_serving(self):
+        """A list of the alarms needs a quorum, but passes a fence."""
         for member in self.members:
             member.await_ready(lambda one=member: one.etcdctl("alarm", "list", "--command-timeout=3s")[0] == 0, pause=0.1)
-
-    def kill(self):
-        for member in self.members:
-            member.stop()
 
 
 class Etcd(Side):
     def __init__(self, site, size=1, version=NEWEST, flags=(), name="e"):
         self.suffix = "" if version == NEWEST else "-" + version
-        super().__init__(site, programs.tool(f"etcd{self.suffix}"), [f"{name}{number + 1}" for number in range(size)], ("--bcrypt-cost=4", *flags))
-        self.start_with_flags()
+        super().__init__(site, programs.tool(f"etcd{self.suffix}"), name, size, ("--bcrypt-cost=4", *flags))
 
     def do(self, *commands):
         for command in commands:
@@ -111,19 +71,15 @@ class Etcd(Side):
         self.kill()
         for member in self.members:
             shutil.rmtree(member.data)
-            succeeded(execute(programs.tool(f"etcdutl{self.suffix}"), "snapshot", "restore", file, *member.identity, *flags))
+            succeeded(execute(programs.tool(f"etcdutl{self.suffix}"), "snapshot", "restore", file, *member.identity(), *flags))
 
 
 class Regent(Side):
     """With `healing`, all nodes after the third are spares. Commands run on the last node."""
 
     def __init__(self, site, size=1, healing=False, flags=(), name="r"):
-        super().__init__(site, site.program, [f"{name}{number + 1}" for number in range(size)], flags)
+        super().__init__(site, site.program, name, size, flags, healing)
         self.last = self.members[-1]
-        if healing:
-            form_cluster(self.members)
-        else:
-            self.start_with_flags()
 
     def move(self, command, *words):
         """Returns the exit code and what the command printed."""

@@ -9,10 +9,9 @@ import time
 from load import Load
 from network import Network
 from regent_test import processes
-from regent_test.healing_nodes import PATIENCE_SECONDS, until
+from regent_test.checks import PATIENCE_SECONDS, require, until
+from regent_test.clusters import leader_of
 from sides import QUIET, Etcd, Regent
-from stage import leader_of
-from unvisited import require
 
 CUT_SECONDS = 4  # longer than a switch may hold the calls
 VICTIMS = {
@@ -44,7 +43,7 @@ def begin_switch(regent):
     """Returns the command as soon as it has passed its checks, or None if they fail."""
     node = regent.last
     command = regent.site.enter_context(subprocess.Popen(
-        [node.program, "move", "switch", QUIET, f"--timeout={PATIENCE_SECONDS}s", "--data-dir=" + node.data],
+        [node.program, "move", "switch", QUIET, f"--timeout={PATIENCE_SECONDS}s", f"--data-dir={node.data}"],
         stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True))
     said = command.stdout.readline()
     require("differs" not in said and "has the hash" not in said, said)

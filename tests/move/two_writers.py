@@ -13,11 +13,9 @@ import certificates
 from from_kine import NO_FENCE
 from kine_server import Kine
 from regent_test import processes, programs
+from regent_test.checks import execute, refused, require, succeeded, until
 from regent_test.clients import text
-from regent_test.healing_nodes import until
 from sides import PASSWORD, QUIET, Etcd, Regent, ask_node
-from stage import execute, refused, succeeded
-from unvisited import require
 from valve import Valve
 
 VERSIONS = ("3.4", "3.5", "3.6", "3.7")
@@ -52,14 +50,14 @@ def restored_apart(site):
     said = succeeded(regent.move("back", file := site.folder / "the way back.db"))
     for member in etcd.members:
         shutil.rmtree(member.data)
-        succeeded(execute(programs.tool("etcdutl"), "snapshot", "restore", file, "--data-dir=" + member.data))
+        succeeded(execute(programs.tool("etcdutl"), "snapshot", "restore", file, f"--data-dir={member.data}"))
     etcd.start()
     require_waiting(regent, "separate clusters")
     etcd.require_fence()
     etcd.kill()
     for member, line in zip(etcd.members, re.findall(r"(?m)^  etcdutl (.*)DIR$", said), strict=True):
         shutil.rmtree(member.data)
-        succeeded(execute(programs.tool("etcdutl"), *shlex.split(line + member.data)))
+        succeeded(execute(programs.tool("etcdutl"), *shlex.split(line + str(member.data))))
     etcd.start()
     succeeded(regent.move("back", "--wait"))
     require(etcd.first.state() == state and len(etcd.first.ask("member", "list")["members"]) == 3, "the printed commands have not restored etcd")

@@ -17,6 +17,7 @@ from catalog import SUITES
 from ctest_file import DEADLINE, declare
 from model import COMPUTES, ROOT, WAITS, Selection, Test
 from regent_test import Failed, runner
+from regent_test.checks import require
 from report import Report
 
 
@@ -36,11 +37,6 @@ def schedule(*tests, expected=1, omitted=0):
     verdict = report.close()
     shutil.rmtree(ROOT / "out/logs/sample", ignore_errors=True)
     return verdict, stream.getvalue()
-
-
-def require(holds, what):
-    if not holds:
-        raise Failed(str(what))
 
 
 def counts_are_added():

@@ -5,10 +5,10 @@ import subprocess
 import certificates
 from named_cluster import await_result
 from regent_test import processes, programs
+from regent_test.checks import require
 from regent_test.clients import Client
 from regent_test.object_stores import BUCKET, MinIO
 from roots import make_root
-from unvisited import require
 
 
 def archive_is_restored(program, work, logs):

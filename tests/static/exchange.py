@@ -2,9 +2,9 @@
 import signal
 
 from contents import differences, put, read_state, require_equal, write_round
-from nodes import Node
+from fixed_nodes import fixed_node
 from regent_test import ROOT, programs
-from unvisited import require
+from regent_test.checks import require
 
 
 def data_is_exchangeable(program, _work, logs):
@@ -15,8 +15,8 @@ def data_is_exchangeable(program, _work, logs):
     # After a stop, the next program finds the writes in the store's tables. After a kill, it also replays the log.
     turns = [(writer, ending) for ending in (signal.SIGTERM, signal.SIGKILL) for writer in (of_deb, program)]
     for number, (writer, ending) in enumerate([*turns, turns[0]], start=1):
-        with Node(writer, folder) as node:
-            node.start()
+        with fixed_node(writer, folder) as node:
+            node.serve()
             if written:
                 require_equal(f"{writer} in turn {number}", written, read_state(node))
             write_round(node, number)

@@ -4,8 +4,8 @@ import subprocess
 
 from named_cluster import await_result
 from regent_test import conda, processes
+from regent_test.checks import require
 from roots import make_root
-from unvisited import require
 
 OPENSSL = "openssl=3.5"
 

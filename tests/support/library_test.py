@@ -10,7 +10,7 @@ from pathlib import Path
 from unittest import mock
 
 from regent_test import Failed
-from regent_test.healing_nodes import until
+from regent_test.checks import until
 from regent_test.ports import BLOCK_SIZE, free_ports
 from regent_test.server_process import ServerProcess
 from regent_test.tracing import traced

@@ -14,6 +14,7 @@ Needs root. The last line is "kubeadm: N passed, N failed".
 import os
 import re
 import shutil
+import signal
 import ssl
 import subprocess
 import sys
@@ -29,8 +30,10 @@ import documentation
 import membership
 import network
 from canaries import must_fail
-from members import Cluster, Member, binary_of
 from regent_test import Failed, programs, runner
+from regent_test.clusters import Cluster
+from regent_test.nodes import Node
+from regent_test.programs import binary_of
 from regent_test.runner import Case
 
 OWN_CODE = programs.tool("kubeadm-etcd")
@@ -43,7 +46,6 @@ COMMAND = """
 --peer-client-cert-auth=true --peer-key-file=PKI/peer.key --peer-trusted-ca-file=PKI/ca.crt --snapshot-count=10000
 --trusted-ca-file=PKI/ca.crt --watch-progress-notify-interval=5s
 """.split()
-JOINING = ["--initial-cluster-state=existing"]
 PROBES = {"startup": "/readyz", "readiness": "/readyz", "liveness": "/livez"}
 PROBE_PATIENCE = 20
 STEP_PATIENCE = 180  # for a step of kubeadm, which itself gives up after two minutes without an answer
@@ -52,37 +54,28 @@ POD_FLAG = re.compile(r"^ *- (--\S+)$", re.M)  # of the command in a static pod
 REFUSED_PROMOTION = re.compile(r"Promoting the learner \S+ failed")
 
 
-class Node(Member):
+class Pod(Node):
     """The member of one control-plane node. Its folder stands for /etc/kubernetes."""
 
-    def __init__(self, cluster, number):
-        super().__init__(cluster, number)
-        self.client_port, self.peer_port, self.pki = 2379, 2380, os.path.join(self.folder, "pki/etcd")
+    def __init__(self, program, folder, name, flags, **place):
+        super().__init__(program, folder, name, ports=(2379, 2380, 2381), **place)
+        self.folder = os.path.join(folder, name)
+        self.pki, self.data, self.client_scheme = self.folder + "/pki/etcd", self.folder + "/data", "https"
+
+    def make_certificates(self, authority):
         os.makedirs(self.pki, exist_ok=True)
         for name in ("ca.crt", "ca.key"):
-            os.symlink(os.path.join(cluster.pki, name), os.path.join(self.pki, name))
+            os.symlink(os.path.join(authority, name), os.path.join(self.pki, name))
         for name in ("server", "peer"):
             certificates.issue(self.pki, name, [self.host, "127.0.0.1"], ["localhost"])
         certificates.issue(self.pki, "healthcheck-client")
 
-    @property
-    def client_url(self):
-        return f"https://{self.host}:2379"
-
-    def client(self, timeout=8):
-        client = super().client(timeout)
-        client.tls = self.cluster.client_tls
-        return client
-
-    def start(self, state="new", initial=None, flags=()):
-        values = {"ADDRESS": self.host, "PKI": self.pki, "DATA": self.folder + "/data", "NAME": self.name, "MEMBERS": initial or self.cluster.initial()}
-        line = " ".join(COMMAND + (JOINING if state == "existing" else []))
+    def command(self, *flags):
+        values = {"ADDRESS": self.host, "PKI": self.pki, "DATA": self.data, "NAME": self.name, "MEMBERS": self.cluster.initial()}
+        line = " ".join(COMMAND)
         for name, value in values.items():
             line = line.replace(name, value)
-        self.launch([*line.split(), *flags])
-
-    def launch(self, flags):
-        self.spawn([self.binary, *flags], namespace=self.name)
+        return [self.program, *line.split(), *flags]
 
     def check_probes(self, patience=PROBE_PATIENCE):
         """Sends the probes from the node itself, as its kubelet does."""
@@ -98,7 +91,7 @@ class Node(Member):
                 time.sleep(0.2)
 
 
-class NodeOfKubeadm(Node):
+class PodOfKubeadm(Pod):
     """A node on which kubeadm's own code writes the static pod and changes the membership. The test runs the pod, as the
     kubelet does."""
 
@@ -123,9 +116,9 @@ class NodeOfKubeadm(Node):
                 raise Failed(f"kubeadm ended without a static pod on {self.name}: see {self.folder}/kubeadm.log")
             time.sleep(0.05)
         with open(manifest, encoding="utf-8") as pod:
-            self.launch(POD_FLAG.findall(pod.read()))
+            self.spawn([self.program, *POD_FLAG.findall(pod.read())], namespace=self.name)
 
-    def start(self, state="new", initial=None, flags=()):
+    def start(self):
         kubeadm = self.begin("init")
         self.finish(kubeadm)
         self.run_pod(kubeadm)
@@ -147,25 +140,28 @@ def join(cluster, joiner):
 def leave(rest, leaver):
     """Removes a member with kubeadm's own code. Like "kubeadm reset", deletes its data while it still runs."""
     leaver.finish(leaver.begin("reset", [*rest, leaver]))
-    for name in os.listdir(leaver.folder + "/data"):
+    for name in os.listdir(leaver.data):
         shutil.rmtree(os.path.join(leaver.folder, "data", name), ignore_errors=True)
 
 
 class ControlPlane(Cluster):
     """Nodes with kubeadm's certificates. The environment gives etcdctl the certificate of kubeadm's own client."""
 
-    def __init__(self, binary, folder, cables, kind=Node):
-        self.kind, self.pki = kind, folder + "-pki"
+    def __init__(self, binary, folder, cables, kind=Pod):
+        self.pki = folder + "-pki"
         certificates.make_authority(self.pki)
         certificates.issue(self.pki, "healthcheck-client")
         client = os.path.join(self.pki, "healthcheck-client")
         os.environ.update(ETCDCTL_CACERT=self.pki + "/ca.crt", ETCDCTL_CERT=client + ".crt", ETCDCTL_KEY=client + ".key")
         self.client_tls = ssl.create_default_context(cafile=self.pki + "/ca.crt")
         self.client_tls.load_cert_chain(client + ".crt", client + ".key")
-        super().__init__(binary, folder, size=1, network=cables, peer_tls=["https"])
+        super().__init__(binary, folder, size=1, network=cables, peer_tls=["https"], kind=kind)
 
     def make_member(self, number):
-        return self.kind(self, number)
+        member = super().make_member(number)
+        member.make_certificates(self.pki)
+        member.client_tls = self.client_tls
+        return member
 
     def await_serving(self, members=None, patience=60):
         super().await_serving(members, patience)
@@ -185,12 +181,12 @@ def run_page(cluster):
         raise Failed(f"the commands of docs/deploy/kubernetes.md end with {done.returncode}:\n{said}")
 
 
-def play(server, name, kind=Node, **steps):
+def play(server, name, kind=Pod, **steps):
     """Lets nodes join and leave. `steps` are those of kubeadm_sequence."""
     folder = os.path.join(ROOT, "out/tls", server, name)
     with network.Network(["m1", "m2", "m3"]) as cables, ControlPlane(binary_of(server), folder, cables, kind) as cluster:
         said = membership.kubeadm_sequence(cluster, None, lambda: run_page(cluster), **steps)
-        cluster.members[0].end("SIGTERM")
+        cluster.members[0].stop(signal.SIGTERM)
         must_fail(lambda: cluster.members[0].check_probes(patience=0), "the startup probe of m1 fails")
     return said
 
@@ -202,7 +198,7 @@ def main():
     options = parser.parse_args()
     server = "etcd" if options.control else "regent"
     cases = [Case("requests", lambda: play(server, "kubeadm")),
-             Case("own_code", lambda: play(server, "kubeadm-own-code", NodeOfKubeadm, join=join, leave=leave),
+             Case("own_code", lambda: play(server, "kubeadm-own-code", PodOfKubeadm, join=join, leave=leave),
                   excluded="" if options.own_code else "it needs --own-code")]
     return runner.run(cases, options, enter=network.require_entered)
 

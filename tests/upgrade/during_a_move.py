@@ -10,13 +10,13 @@ from canaries import must_fail
 from from_kine import NO_FENCE
 from kine_server import Kine, change
 from regent_test import processes, threads
+from regent_test.checks import refused, require, succeeded, until
 from regent_test.clients import plain, text
-from regent_test.healing_nodes import until
+from regent_test.clusters import leader_of
 from regent_test.releases import last_release
 from rolling import await_synced, in_turn, replace_program
 from sides import QUIET, Etcd, Regent, Site
-from stage import leader_of, refused, succeeded
-from unvisited import page_of, require
+from unvisited import page_of
 from valve import Valve
 
 BALLAST_KEYS, BALLAST_BYTES = 40, 50_000
@@ -87,7 +87,7 @@ class Move:
     def begin(self, *words):
         """Starts a command of the move without waiting for it."""
         node = self.regent.last
-        command = processes.start([node.program, "move", *words, "--data-dir=" + node.data], self.site.folder / "commands.log")
+        command = processes.start([node.program, "move", *words, f"--data-dir={node.data}"], self.site.folder / "commands.log")
         self.site.callback(processes.kill, command)
         return command
 

@@ -2,28 +2,29 @@
 import argparse
 import contextlib
 import json
+import signal
 from pathlib import Path
 
 from contents import put, read_state, require_equal
-from nodes import Node, execute, own_addresses
+from fixed_nodes import fixed_node, own_addresses
 from regent_test import ROOT
-from regent_test.healing_nodes import until
+from regent_test.checks import output_of, require, until
+from regent_test.nodes import Node
 from regent_test.releases import last_release
 from regent_test.runner import Workspace
-from unvisited import require
 
 FIXTURE, FORMAT = ROOT / "tests/formats/fixtures/commands5-spares.tar.xz", 5
 
 
 def status_of(node: Node) -> dict:
-    return json.loads(node.control("status", "--json", "--wait=ha"))
+    return json.loads(node.regent("status", "--json", "--wait=ha"))
 
 
 def install(nodes: list[Node], program: str, states: dict) -> None:
     for node in nodes:
-        node.stop()
+        node.stop(signal.SIGTERM)
         node.program = program
-        node.start()
+        node.serve()
         require_equal(f"{node.name} with {program}", states[node.name], data_of(node))
 
 
@@ -35,27 +36,27 @@ def data_of(node: Node) -> dict:
 def held_at_an_older_format(options: argparse.Namespace) -> str:
     """The hold survives the upgrade and the way back. The status says how to end it, and clients are served meanwhile."""
     with Workspace("upgrade", "held_at_an_older_format") as place, own_addresses(), contextlib.ExitStack() as stack:
-        execute("tar", "-xJf", FIXTURE, "-C", place.folder)
+        output_of("tar", "-xJf", FIXTURE, "-C", place.folder)
         count = len(json.loads(Path(place.folder, "expected.json").read_text()))
-        nodes = [stack.enter_context(Node(last_release(), place.folder, number, healing=True)) for number in range(1, count + 1)]
+        nodes = [stack.enter_context(fixed_node(last_release(), place.folder, number, healing=True)) for number in range(1, count + 1)]
         first = nodes[0]
         for node in nodes:
-            node.launch()
+            node.start()
         for node in nodes:
-            node.wait()
-        first.control("set", "upgrade=hold")
+            node.await_serving()
+        first.regent("set", "upgrade=hold")
         for program in options.binary, last_release(), options.binary:
             for node in nodes:
                 put(node, "held", node.name)
             install(nodes, program, {node.name: data_of(node) for node in nodes})
             upgrade = status_of(first)["upgrade"]
             require((upgrade["from_format"], upgrade["setting"]) == (FORMAT, "hold"), f"with {program}, the status has {upgrade}")
-        require("a later release, run regent set upgrade=finish" in first.control("status"), "the status lacks the instruction")
+        require("a later release, run regent set upgrade=finish" in first.regent("status"), "the status lacks the instruction")
         before = data_of(first)
-        first.control("set", "upgrade=finish")
+        first.regent("set", "upgrade=finish")
         until(lambda: "upgrade" not in status_of(first), "the newest format")
         require_equal("after the upgrade", before, data_of(first))
-        first.control("set", "name=shop-17")
+        first.regent("set", "name=shop-17")
         return f"{len(before)} facts"
 
 

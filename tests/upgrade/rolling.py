@@ -1,10 +1,10 @@
 """The steps of docs/operate/upgrade.md for an upgrade from the last release, on self-healing nodes."""
 import signal
 
-from regent_test.healing_nodes import PATIENCE_SECONDS, HealingNode, until
+from regent_test.checks import PATIENCE_SECONDS, require, until
+from regent_test.clusters import leader_of
+from regent_test.nodes import Node
 from regent_test.releases import RAISING
-from stage import leader_of
-from unvisited import require
 
 
 def replace_program(node, program):
@@ -30,7 +30,7 @@ def in_turn(nodes, program, chance):
     finish_upgrade(nodes)
 
 
-def finish_upgrade(nodes: list[HealingNode]) -> None:
+def finish_upgrade(nodes: list[Node]) -> None:
     raises = count_raises(nodes)
     until(lambda: nodes[0].run("set", "upgrade=finish")[0] == 0, "regent set upgrade=finish")
     until(lambda: count_raises(nodes) > raises, "the new command format")

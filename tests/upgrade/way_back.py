@@ -11,13 +11,13 @@ from typing import Any
 
 from load import Load
 from mock_bucket import MockBucket
+from regent_test.checks import PATIENCE_SECONDS, require, succeeded, until
 from regent_test.clients import Client
-from regent_test.healing_nodes import PATIENCE_SECONDS, until
+from regent_test.nodes import Node
 from regent_test.releases import NEWEST_FORMAT, PREVIOUS_FORMAT, last_release
 from rolling import await_synced, count_raises, replace_program
-from stage import Node, Stage, succeeded
+from stage import Stage
 from two_machines import await_pair, begin_pair
-from unvisited import require
 from with_spares import LogsInAsRoot
 
 PERIOD_SECONDS = 7 * 24 * 3600

@@ -1,10 +1,10 @@
 """Upgrades of two machines that have a witness."""
 from mock_bucket import MockBucket
+from regent_test.checks import require
 from regent_test.releases import last_release
 from rolling import await_synced, finish_upgrade, replace_program
 from stage import Stage
 from two_machines import await_pair, begin_pair
-from unvisited import require
 
 
 def upgrade_with_a_witness(options):

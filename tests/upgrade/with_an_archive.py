@@ -1,10 +1,11 @@
 """The last release begins an archive, and the new program continues, verifies and restores it."""
 from any_moment import Recording, check_second
 from canaries import must_fail
+from regent_test.checks import require, succeeded
+from regent_test.nodes import State
 from regent_test.releases import last_release
 from rolling import await_synced, in_turn, replace_program
-from stage import Stage, State, names_in, succeeded
-from unvisited import require
+from stage import Stage, names_in
 
 WRITES_IN_PERIOD = 150
 

@@ -8,10 +8,11 @@ from joining import etcdctl
 from load import Load
 from machines import SOCKET, SocketClient
 from regent_test import programs
+from regent_test.checks import require
 from regent_test.clients import Connection
 from regent_test.releases import RAISING, last_release
 from spares import copies_of, join_all, rows_of
-from unvisited import log_of, require, status_of, unvisited
+from unvisited import log_of, status_of, unvisited
 
 LOGIN = "--user=root:secret"
 

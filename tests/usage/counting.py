@@ -6,11 +6,9 @@ import signal
 import socket
 from pathlib import Path
 
-from nodes import BINARY_KEY, PRIVATE, fill, put_many, usage_of
+from keys import BINARY_KEY, PRIVATE, fill, put_many, usage_of
+from regent_test.checks import PATIENCE_SECONDS, execute, require, succeeded, until
 from regent_test.clients import fetch, text
-from regent_test.healing_nodes import PATIENCE_SECONDS, until
-from stage import execute, succeeded
-from unvisited import require
 
 
 def keys_by_group(usage):

@@ -1,10 +1,10 @@
 """The page of `regent fleet --html` with 1,000 sites, in Chromium."""
+from keys import MARKUP, Nodes
 from mock_bucket import MockBucket
-from nodes import MARKUP, Nodes
 from page import Browser
 from regent_test import programs
+from regent_test.checks import require
 from site_reports import plant, report, run_fleet
-from unvisited import require
 
 
 def fleet_in_a_browser(nodes: Nodes) -> None:

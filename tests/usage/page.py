@@ -2,11 +2,10 @@
 import os
 import shutil
 
-from nodes import MARKUP, PRIVATE, fill, put_many
-from regent_test.healing_nodes import until
+from keys import MARKUP, PRIVATE, fill, put_many
+from regent_test.checks import require, until
 from selenium import webdriver
 from selenium.webdriver.chrome.service import Service
-from unvisited import require
 
 FLAGS = ("--headless", "--disable-gpu", "--disable-quic", "--no-first-run", "--disable-background-networking", "--disable-component-update",
          "--disable-sync", "--disable-dev-shm-usage", "--hide-scrollbars", "--no-proxy-server",

@@ -3,7 +3,9 @@
 runner           the command line of a suite, its cases and their results
 programs         where the program under test and the tools are
 conda, pypi      programs from conda-forge, and Python packages
-server_process   a server with its log; healing_nodes and object_stores build on it
+checks           conditions, waits and commands
+server_process   a server with its log; nodes and object_stores build on it
+nodes, clusters  Regent and etcd as real processes
 ports            ports that no other test uses
 mounts           small disks and other mounts
 tracing          delays of system calls

@@ -20,6 +20,11 @@ def tool(name):
     return os.path.abspath(Path(folder, name) if folder and Path(folder, name).exists() else ROOT / "out/tools" / name)
 
 
+def binary_of(server):
+    """`server` is "etcd" or "regent"."""
+    return tool("etcd") if server == "etcd" else under_test()
+
+
 def environment(**variables):
     """Returns an environment with only these variables, the options of the sanitizers, and ETCD_CPUS."""
     return {name: os.environ[name] for name in (*SANITIZER_VARIABLES, "ETCD_CPUS") if name in os.environ} | variables

@@ -1,12 +1,12 @@
 """The process of a server: Regent, etcd, kine or an S3 server."""
+import os
 import signal
 import subprocess
 import time
 from pathlib import Path
 
 from regent_test import Failed, processes
-
-PATIENCE_SECONDS = 120  # only ends a test that hangs
+from regent_test.checks import PATIENCE_SECONDS
 
 
 class ServerProcess:
@@ -15,6 +15,7 @@ class ServerProcess:
 
     def __init__(self, name, log):
         self.name, self.log, self.process = name, log, None
+        self.log_start = 0  # the offset in the log at which the last start has begun
 
     def __enter__(self):
         return self
@@ -22,10 +23,11 @@ class ServerProcess:
     def __exit__(self, *unused):
         self.kill()
 
-    def spawn(self, command, *, namespace=None, env=None, own_session=True):
-        """Does not wait. `namespace` names a network namespace; the other arguments are those of processes.start."""
+    def spawn(self, command, *, namespace=None, env=None):
+        """Does not wait. `namespace` names a network namespace; `env` is that of processes.start."""
         inside = ["ip", "netns", "exec", namespace] if namespace else []
-        self.process = processes.start([*inside, *command], self.log, env=env, own_session=own_session)
+        self.log_start = os.path.getsize(self.log) if os.path.exists(self.log) else 0
+        self.process = processes.start([*inside, *command], self.log, env=env)
 
     def running(self):
         return processes.running(self.process)

@@ -5,7 +5,7 @@ import subprocess
 from pathlib import Path
 
 from regent_test import Failed
-from regent_test.healing_nodes import until
+from regent_test.checks import until
 
 
 @contextlib.contextmanager

@@ -3,10 +3,10 @@ import json
 import os
 
 from regent_test import programs
+from regent_test.checks import until
 from regent_test.clients import text
-from regent_test.healing_nodes import form_cluster, until
+from regent_test.clusters import Cluster
 from regent_test.runner import Workspace
-from stage import Node
 
 PRIVATE = "private"  # is in the name of every key and namespace
 MARKUP = f'"><img src=x onerror=window.injected=1 id={PRIVATE}>'
@@ -40,7 +40,6 @@ def usage_of(node, *flags):
 class Nodes(Workspace):
     def start(self, count, *flags):
         """All nodes after the third are spares."""
-        nodes = [self.enter_context(Node(programs.under_test(), self.folder, f"n{n + 1}", flags)) for n in range(count)]
-        form_cluster(nodes)
+        nodes = self.enter_context(Cluster(programs.under_test(), self.folder / "nodes", count, flags, healing=True, prefix="n")).members
         until(lambda: list(nodes[0].roles().values()).count("spare") == max(count - 3, 0), "the spares")
         return nodes
