@@ -14,6 +14,9 @@ from regent_test.checks import output_of
 ROOT = Path(__file__).resolve().parents[2]
 WORK = ROOT / "out/distro"
 SHARE = WORK / "share"  # /mnt in each host
+# The user ID that a host's root has on the machine, so that no privileged pod can change the machine's kernel settings. The mounts
+# translate the IDs, so the files of a host's root belong to the machine's root.
+FIRST_USER = 0x5EE0_0000
 PACKAGES = ("systemd,systemd-sysv,dbus,iproute2,curl,procps,ca-certificates,containerd,runc,containernetworking-plugins,iptables,"
             "libunwind8,libisal2,sqlite3")
 NETWORK = """[Match]
@@ -141,8 +144,9 @@ class Host:
         enter = "".join(f"echo $$ >{group}/cgroup.procs; " for group in self.groups) + 'exec "$@"'
         self.nspawn = processes.start(
             ["sh", "-ec", enter, "enter", "unshare", "--mount", "systemd-nspawn", "--boot", f"--directory={self.root}", f"--machine={self.name}",
-             "--register=no", "--keep-unit", "--private-users=identity", "--private-users-ownership=off", "--network-bridge=br0",
-             "--resolv-conf=off", "--link-journal=no", "--console=read-only", f"--bind-ro={SHARE}:/mnt", "--system-call-filter=@keyring",
+             "--register=no", "--keep-unit", f"--private-users={FIRST_USER}:65536", "--private-users-ownership=map",
+             "--network-bridge=br0",
+             "--resolv-conf=off", "--link-journal=no", "--console=read-only", f"--bind-ro={SHARE}:/mnt:idmap", "--system-call-filter=@keyring",
              *(f"--bind-ro=+{folder}:{folder}" for folder in self.read_only)], self.log)
         self.init = eventually(lambda: output_of("pgrep", "--parent", self.nspawn.pid, "--exact", "systemd"), f"systemd of {self.name}", 60).strip()
         if waits:
@@ -179,5 +183,6 @@ def booted(scenario, count, suite="bookworm", variant=PLAIN):
         for host in hosts:
             stack.callback(host.kill)
             host.boot()
+            require(host.run("stat --format=%U /proc/sys/kernel/panic").strip() == "nobody", f"the root of {host.name} owns the machine's kernel settings")
         yield hosts
     shutil.rmtree(WORK / scenario)
