@@ -88,8 +88,7 @@ class SmallMachines:
         for node in nodes:
             node.stop()
         for node in nodes:
-            cpus = [] if "ETCD_CPUS" in os.environ else ["--cpus=8"]  # the server refuses a flag beside its variable
-            start_with(node, self.groups[node].launcher(node.program, Path(node.data).parent), *cpus, *PATIENT, *flags)
+            start_with(node, self.groups[node].launcher(node.program, Path(node.data).parent), *PATIENT, *flags)
         for node in nodes:
             until(lambda node=node: node.client().put("ready", "yes"), f"{node.name} to serve")
 

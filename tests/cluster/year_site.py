@@ -60,7 +60,7 @@ class YearSite(PoweredSite):
 
     def configure(self, machine, lines=""):
         """Every second machine has the threads of a large one."""
-        cpus = "ETCD_CPUS=8\n" if self.machines.index(machine) % 2 else ""
+        cpus = f"ETCD_CPUS={8 if self.machines.index(machine) % 2 else 2}\n"
         Path(machine.folder, "default/regent").write_text(FAST + self.settings + cpus + lines, encoding="ascii")
 
     def install(self):

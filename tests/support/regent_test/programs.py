@@ -25,6 +25,11 @@ def binary_of(server):
     return tool("etcd") if server == "etcd" else under_test()
 
 
+def default_to_eight_cpus():
+    """Most users have more CPUs than the machine of the tests, and the servers then start further threads."""
+    os.environ.setdefault("ETCD_CPUS", "8")
+
+
 def environment(**variables):
     """Returns an environment with only these variables, the options of the sanitizers, and ETCD_CPUS."""
     return {name: os.environ[name] for name in (*SANITIZER_VARIABLES, "ETCD_CPUS") if name in os.environ} | variables

@@ -25,7 +25,7 @@ from regent_test import ROOT, Failed
 from regent_test.programs import SANITIZER_VARIABLES
 
 TIERS = ("quick", "ci", "full")
-REPLAYED_VARIABLES = ("SERVER", "ETCD_TOOLS", "KINE", "REGENT_TIME_LIMITS", *SANITIZER_VARIABLES)
+REPLAYED_VARIABLES = ("SERVER", "ETCD_TOOLS", "ETCD_CPUS", "KINE", "REGENT_TIME_LIMITS", *SANITIZER_VARIABLES)
 
 
 class Case(NamedTuple):
