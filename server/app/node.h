@@ -152,8 +152,6 @@ class Node final : public api::Backend {
   void StopApply(Loop::Task stopped);
 
   // Writes (node_calls.cc).
-  void ProposeGrantWithoutId(api::LeaseGrantRequest grant, api::WriteName name, MonotonicTime deadline,
-                             api::Done<api::WriteResult> done);
   void ProposeMemberWithoutId(api::MemberAddRequest add, MonotonicTime deadline, api::Done<api::WriteResult> done);
   void Submit(api::Identity caller, api::WriteRequest request, MonotonicTime deadline,
               api::Done<api::WriteResult> done);

@@ -8,7 +8,7 @@
 #include "raft/planted_bug.h"
 #include "raft/quorum.h"
 #include "server/app/node.h"
-#include "server/base/kubernetes/event_guard.h"
+#include "server/core/kv/write_admission.h"
 #include "server/healing/health/shared_sockets.h"
 #include "storage/cluster/healing_records.h"
 #include "storage/state/command_kind.h"
@@ -29,15 +29,6 @@ void SetStoreGauges(const storage::View& view, Metrics& metrics) {
   const absl::StatusOr<api::RangeResult> all =
       view.Range({.key = std::string(1, '\0'), .range_end = std::string(1, '\0'), .count_only = true});
   if (all.ok()) metrics.debugging_mvcc_keys_total.Set(static_cast<double>(all->count));
-}
-
-// Call it before the quota is checked, so that no event raises the alarm. The view comes last, because it takes a lock.
-absl::Status GuardEvents(const api::WriteRequest& request, const Replica& replica, const Directory& directory) {
-  const bool refuses = IsTooFullForEvents(replica.applier.logical_bytes(), directory.quota_bytes()) &&
-                       WritesOnlyEvents(request) && IsEventGuardOn(directory.view()->settings);
-  if (!refuses) return absl::OkStatus();
-  replica.seams.metrics.regent_events_refused_total.Increment();
-  return api::ErrEventRefused();
 }
 
 // A physical compaction is answered after its purge, on the apply loop.
@@ -64,18 +55,21 @@ void Node::ProposeAs(api::Identity caller, api::WriteRequest request, api::Monot
   if (const auto* compaction = std::get_if<api::CompactionRequest>(&request);
       compaction != nullptr && compaction->physical)
     done = AfterPurge(replica_, compaction->revision, std::move(done));
-  if (absl::Status guarded = GuardEvents(request, replica_, directory()); !guarded.ok()) return done(guarded);
-  // Writes that wait for disk space already take memory. Refuse further ones with the error that the alarm would give.
-  if (replica_.log.waits_for_space() && storage::QuotaCost(request) > 0) return done(api::ErrNoSpace());
-  const bool fills_disks = space_alarm_.disks_are_full() && storage::QuotaCost(request) > 0;
-  if (fills_disks || !storage::FitsQuota(request, replica_.applier.logical_bytes(), directory().quota_bytes())) {
-    return space_alarm_.Refuse(std::move(done));
+  switch (AdmitWrite(request, replica_, directory(), space_alarm_.disks_are_full())) {
+    case WriteAdmission::kEventRefused:
+      seams_.metrics.regent_events_refused_total.Increment();
+      return done(api::ErrEventRefused());
+    case WriteAdmission::kLogIsFull:
+      return done(api::ErrNoSpace());
+    case WriteAdmission::kNoSpace:
+      return space_alarm_.Refuse(std::move(done));
+    case WriteAdmission::kAdmitted:
+      break;
   }
   deadline = replica_.Bounded(deadline);
   if (auto* grant = std::get_if<api::LeaseGrantRequest>(&request)) {
-    if (absl::Status room = leases_.CheckRoom(); !room.ok()) return done(std::move(room));
-    grant->ttl = std::max(grant->ttl, options_.lease_ttl_min());
-    if (grant->id.value == 0) return ProposeGrantWithoutId(*grant, caller.name, deadline, std::move(done));
+    if (absl::Status admitted = leases_.AdmitGrant(*grant); !admitted.ok()) return done(std::move(admitted));
+    if (grant->id.value == 0) return leases_.GrantWithNewId(*grant, caller.name, deadline, std::move(done));
   } else if (auto* add = std::get_if<api::MemberAddRequest>(&request); add != nullptr && add->id == 0) {
     return ProposeMemberWithoutId(std::move(*add), deadline, std::move(done));
   }
@@ -115,20 +109,6 @@ void Node::Reject(api::WriteRequest request, absl::Status why, absl::AnyInvocabl
     return done(std::move(why));
   space_alarm_.Refuse(
       [done = std::move(done)](const absl::StatusOr<api::WriteResult>& result) mutable { done(result.status()); });
-}
-
-// The id is drawn on the raft loop, where the existing ids are known. (Another lease may be granted under the same id
-// meanwhile. The chance is one in 2^63, and apply answers "lease already exists".)
-void Node::ProposeGrantWithoutId(api::LeaseGrantRequest grant, api::WriteName name, MonotonicTime deadline,
-                                 api::Done<api::WriteResult> done) {
-  seams_.raft_loop.Post([this, grant, name, deadline, done = std::move(done)]() mutable {
-    if (replica_.stopping.load()) return done(api::ErrStopped());
-    do {
-      grant.id.value = static_cast<int64_t>(proposer_.random().Next() >> 1);
-    } while (grant.id.value == 0 || leases_.keeper().Exists(grant.id));
-    replica_.driver.ProposeHere(proposer_.ForClient(grant, deadline, std::move(done), {.name = name}));
-    replica_.driver.Turn();
-  });
 }
 
 void Node::ProposeMemberWithoutId(api::MemberAddRequest add, MonotonicTime deadline, api::Done<api::WriteResult> done) {

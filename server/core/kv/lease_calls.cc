@@ -1,5 +1,6 @@
 #include "server/core/kv/lease_calls.h"
 
+#include <algorithm>
 #include <optional>
 #include <utility>
 #include <variant>
@@ -40,7 +41,22 @@ void LeaseCalls::ReviewMove() {
     replica_.seams.raft_loop.Post([this, are_frozen] { keeper_.SetFrozen(are_frozen); });
 }
 
-absl::Status LeaseCalls::CheckRoom() const {
+// The id is drawn on the raft loop, where the existing ids are known. (Another lease may be granted under the same id
+// meanwhile. The chance is one in 2^63, and apply answers "lease already exists".)
+void LeaseCalls::GrantWithNewId(api::LeaseGrantRequest grant, api::WriteName name, MonotonicTime deadline,
+                                api::Done<api::WriteResult> done) {
+  replica_.seams.raft_loop.Post([this, grant, name, deadline, done = std::move(done)]() mutable {
+    if (replica_.stopping.load()) return done(api::ErrStopped());
+    do {
+      grant.id.value = static_cast<int64_t>(proposer_.random().Next() >> 1);
+    } while (grant.id.value == 0 || keeper_.Exists(grant.id));
+    replica_.driver.ProposeHere(proposer_.ForClient(grant, deadline, std::move(done), {.name = name}));
+    replica_.driver.Turn();
+  });
+}
+
+absl::Status LeaseCalls::AdmitGrant(api::LeaseGrantRequest& grant) const {
+  grant.ttl = std::max(grant.ttl, replica_.options.lease_ttl_min());
   if (!are_too_many_.load() && replica_.options.client_memory->Admits(ClientMemory::Kind::kLeases))
     return absl::OkStatus();
   const std::string why = ClientMemory::RefusalText(ClientMemory::Kind::kLeases);

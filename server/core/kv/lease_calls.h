@@ -35,8 +35,11 @@ class LeaseCalls {
   // Takes the notes about leases and ignores all others.
   void OnNote(raft::NodeId from, PeerNote& note);
   void Tick(uint64_t leases_max);  // for which all members have memory
-  // Whether another lease may be granted. From any thread.
-  absl::Status CheckRoom() const;
+  // Raises the TTL to the minimum. Fails if no further lease may be granted. From any thread.
+  absl::Status AdmitGrant(api::LeaseGrantRequest& grant) const;
+  // Proposes an admitted grant whose client has chosen no id. From any thread.
+  void GrantWithNewId(api::LeaseGrantRequest grant, api::WriteName name, MonotonicTime deadline,
+                      api::Done<api::WriteResult> done);
   void OnLeaderChanged();
   // Repeats the calls that have met a change of leader.
   void Repeat();
