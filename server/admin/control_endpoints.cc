@@ -16,6 +16,7 @@
 #include "server/admin/status_text.h"
 #include "server/admin/token_commands.h"
 #include "server/base/config/duration.h"
+#include "server/base/runtime/percent_encoding.h"
 #include "server/base/runtime/printable.h"
 
 namespace regent::server {
@@ -211,11 +212,14 @@ void ControlEndpoints::Await(const HttpRequest& request, HttpDone done) {
         const absl::StatusOr<const MemberStatus*> member = MemberOf(request, status);
         if (!member.ok()) return done(Refuse(std::string(member.status().message())));
         const int exit_code = holds ? kExitDone : status.quorum ? kExitNot : kExitNoQuorum;
-        std::string last_line;
+        std::string missing;
         if (!holds && request.Query("format") != "json")
-          last_line = "The wait has timed out: " + *Missing(states, status, **member, waited(), features_) + "\n";
-        RenderLater(request, status, exit_code, [last_line, done = std::move(done)](HttpResponse response) mutable {
-          response.body += last_line;
+          missing = *Missing(states, status, **member, waited(), features_);
+        RenderLater(request, status, exit_code, [missing, done = std::move(done)](HttpResponse response) mutable {
+          if (!missing.empty()) {
+            response.body += "The wait has timed out: " + missing + "\n";
+            response.headers.emplace_back("Regent-Missing", PercentEncode(missing));
+          }
           done(std::move(response));
         });
       });

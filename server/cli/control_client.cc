@@ -9,8 +9,10 @@
 #include <algorithm>
 #include <array>
 #include <cerrno>
+#include <charconv>
 #include <cstdlib>
 #include <filesystem>
+#include <format>
 #include <string_view>
 #include <utility>
 
@@ -18,6 +20,7 @@
 #include "server/admin/operator_commands.h"
 #include "server/base/net/socket.h"
 #include "server/base/runtime/clock.h"
+#include "server/base/runtime/percent_encoding.h"
 #include "server/base/runtime/printable.h"
 #include "server/base/runtime/system_error.h"
 #include "storage/disk/layout.h"
@@ -45,7 +48,7 @@ absl::StatusOr<OwnedFd> Connect(const SocketAddress& address, std::chrono::nanos
   if (!fd.ok()) {
     const std::string_view message(fd.status().message().data(), fd.status().message().size());
     const std::string_view why = message.substr(message.rfind(": ") + 2);  // the rest repeats the path
-    if (why == "permission denied") {
+    if (why == SystemError(EACCES)) {
       const absl::Status denied = NoAnswer(socket, why, "Run the command as the user of the server, or as root.");
       return absl::PermissionDeniedError(denied.message());
     }
@@ -62,18 +65,18 @@ absl::StatusOr<OwnedFd> Connect(const SocketAddress& address, std::chrono::nanos
   return fd;
 }
 
-// The value of a header in the head of a response, or `otherwise` if it is absent.
-int NumberAfter(std::string_view head, std::string_view name, int otherwise) {
-  const size_t at = head.find(name);
-  return at == std::string_view::npos ? otherwise : std::atoi(std::string(head.substr(at + name.size(), 8)).c_str());
+// The value of a header in the head of a response; empty if it is absent.
+std::string HeaderIn(std::string_view head, std::string_view name) {
+  const std::string start = std::format("\r\n{}: ", name);
+  const size_t at = head.find(start);
+  if (at == std::string_view::npos) return "";
+  head.remove_prefix(at + start.size());
+  return std::string(head.substr(0, head.find('\r')));
 }
 
-std::string ContentTypeIn(std::string_view head) {
-  constexpr std::string_view kName = "\r\nContent-Type: ";
-  const size_t at = head.find(kName);
-  if (at == std::string_view::npos) return "";
-  head.remove_prefix(at + kName.size());
-  return std::string(head.substr(0, head.find('\r')));
+int NumberIn(std::string_view text, int otherwise) {
+  std::from_chars(text.begin(), text.end(), otherwise);
+  return otherwise;
 }
 
 }  // namespace
@@ -125,17 +128,19 @@ absl::StatusOr<ControlResponse> SendToServer(const SocketAddress& address, const
   }
   const size_t end = received.find("\r\n\r\n");
   const std::string_view head = std::string_view(received).substr(0, end);
-  const bool is_whole = end != std::string::npos &&
-                        std::cmp_greater_equal(received.size() - end - 4, NumberAfter(head, "\r\nContent-Length: ", 0));
+  const bool is_whole =
+      end != std::string::npos &&
+      std::cmp_greater_equal(received.size() - end - 4, NumberIn(HeaderIn(head, "Content-Length"), 0));
   if (size < 0 || !is_whole) {
     const std::string why = size < 0 ? SystemError(errno) : "it has closed the connection";
     return NoAnswer(ToText(address), why, "The server may have stopped or may be overloaded: look into its log.");
   }
-  return ControlResponse{.status = NumberAfter(head, "HTTP/1.1 ", 0),
+  return ControlResponse{.status = NumberIn(head.substr(head.find(' ') + 1), 0),
                          // An older server does not know the path and answers 404 without this header.
-                         .exit_code = NumberAfter(head, "\r\nRegent-Exit: ", 3),
+                         .exit_code = NumberIn(HeaderIn(head, "Regent-Exit"), 3),
                          .body = received.substr(end + 4),
-                         .content_type = ContentTypeIn(head)};
+                         .content_type = HeaderIn(head, "Content-Type"),
+                         .missing = PercentDecode(HeaderIn(head, "Regent-Missing")).text};
 }
 
 }  // namespace regent::server

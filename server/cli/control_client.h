@@ -17,6 +17,7 @@ struct ControlResponse {
   int exit_code = 0;  // the header Regent-Exit
   std::string body;
   std::string content_type = {};
+  std::string missing = {};  // what a wait that has timed out still lacks
 };
 
 // The statuses of a command that has not ended are in server/admin/operator_commands.h.

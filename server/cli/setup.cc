@@ -37,7 +37,7 @@
 #include "server/cli/setup_init.h"
 #include "server/cli/setup_restore.h"
 #include "server/cli/start_deadline.h"
-#include "server/startup/start/founding.h"
+#include "server/startup/start/cluster_file.h"
 #include "server/startup/start/survey.h"
 #include "server/transport/peer/join_token.h"
 #include "storage/cluster/admissions.h"
@@ -125,6 +125,7 @@ class Setup {
   absl::Status RefuseOtherHistory() const;
   absl::Status MoveDataAside(std::string_view why);
   std::optional<std::string> DescribeCopy() const;
+  std::string AwaitedMachines() const;
   bool WaitsForMachines();
   absl::Status AwaitStart();
 
@@ -511,12 +512,11 @@ absl::Status Setup::KeepCluster() {
   return Write({{kClusterState, "existing"}});
 }
 
-// The reason in the answer to a wait that has timed out, or else its first line.
-std::string WhatIsMissing(std::string_view said) {
-  constexpr std::string_view kReason = "The wait has timed out: ";
-  if (const size_t reason = said.find(kReason); reason != std::string::npos)
-    said.remove_prefix(reason + kReason.size());
-  return std::string(said.substr(0, said.find('\n')));
+// The reason why a wait has timed out, or else the first line of the answer.
+std::string WhatIsMissing(const absl::StatusOr<ControlResponse>& response) {
+  if (response.ok() && !response->missing.empty()) return response->missing;
+  const std::string said = response.ok() ? response->body : std::string(response.status().message());
+  return said.substr(0, said.find('\n'));
 }
 
 // Returns how far the copy is; nullopt if none runs. A server that was killed leaves the folder behind.
@@ -527,15 +527,20 @@ std::optional<std::string> Setup::DescribeCopy() const {
   const absl::StatusOr<ControlResponse> response =
       Ask("GET", "/status?wait=settled&timeout=1ms", std::chrono::seconds(1));
   if (!response.ok()) return std::nullopt;
-  return response->exit_code == kExitDone ? "the node has the cluster's data" : WhatIsMissing(response->body);
+  return response->exit_code == kExitDone ? "the node has the cluster's data" : WhatIsMissing(response);
+}
+
+// Says which machines of the cluster file the node waits for; empty: none.
+std::string Setup::AwaitedMachines() const {
+  const absl::StatusOr<ControlResponse> response = Ask("GET", "/create", std::chrono::seconds(1));
+  return response.ok() && response->exit_code == kExitDone ? WhatIsMissing(response) : "";
 }
 
 bool Setup::WaitsForMachines() {
-  const std::string status = StatusOfService();
-  if (status.starts_with(kWaitsForMachines)) waits_for_ = status;
+  waits_for_ = AwaitedMachines();
   if (const auto tokens = waits_for_.empty() ? FindFileInTokens() : std::nullopt;
       tokens && tokens->exit_code != kExitDone)
-    waits_for_ = std::string(kWaitsForMachines) + "the other members of its cluster";
+    waits_for_ = "this node waits for the other members of its cluster";
   return !waits_for_.empty();
 }
 
@@ -574,13 +579,13 @@ absl::Status Setup::AwaitStart() {
     if (response.ok() && response->exit_code == kExitDone) return absl::OkStatus();
     if (!plan_.waits && WaitsForMachines()) return absl::OkStatus();
     if (!response.ok()) poll(nullptr, 0, kPollMilliseconds);
-    missing = WhatIsMissing(response.ok() ? response->body : std::string(response.status().message()));
+    missing = WhatIsMissing(response);
   }
   const bool may_be_cut_off = joins() && !IsInSync("", std::chrono::milliseconds(1));
   const std::string goes_on =
       "the service runs, but " + missing + ". It goes on by itself; regent status --wait=settled waits for it.";
   if (cluster_file_.has_value()) {
-    if (!missing.starts_with(kWaitsForMachines)) return absl::DeadlineExceededError(goes_on);
+    if (AwaitedMachines().empty()) return absl::DeadlineExceededError(goes_on);
     return absl::DeadlineExceededError(
         goes_on +
         "\nAll machines of the cluster file must run regent join with it, and reach each other on their peer ports.");

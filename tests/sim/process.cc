@@ -221,7 +221,7 @@ void Process::FailRead() { lifetime_.Report(server::Damaged{server::Damage::kRea
 void Process::Terminate() {
   main_->Post([this] {
     if (storage_ != nullptr) return Stop(Ending());
-    if (starter_->obstacle().empty()) return Terminate();
+    if (starter_->obstacle().text.empty()) return Terminate();
     is_stopping_ = true;
     starter_->Cancel();
   });

@@ -93,7 +93,7 @@ class Process final : public CalledMember {
   api::Backend& backend() const { return member_->features().backend(); }  // likewise; it includes a live move
   bool is_spare() const { return spare_ != nullptr; }
   // Why the start waits; empty: it does not.
-  std::string obstacle() const { return storage_ == nullptr ? starter_->obstacle() : ""; }
+  std::string obstacle() const { return storage_ == nullptr ? starter_->obstacle().text : ""; }
   // The process whose node answers the calls of this one's clients; null: none.
   Process* Server();
   server::ConfigurationEpoch seen_history() const {

@@ -21,7 +21,8 @@ CommandAnswer DescribeCreation(const absl::Status& allowed) {
 }  // namespace
 
 void CreationEndpoint::Handle(const HttpRequest& request, HttpDone done) {
-  if (request.method != "POST") return done(Answer({kExitNoAnswer, "this path needs POST"}));
+  if (request.method == "GET") return done(Answer(DescribeWait()));
+  if (request.method != "POST") return done(Answer({kExitNoAnswer, "this path needs GET or POST"}));
   CreationRequest creation{.absent = std::string(request.Query("without")),
                            .done = [done = std::move(done)](const absl::Status& allowed) mutable {
                              done(Answer(DescribeCreation(allowed)));
@@ -29,21 +30,27 @@ void CreationEndpoint::Handle(const HttpRequest& request, HttpDone done) {
   const char* refusal = kAwaitsNoMachines;
   {
     const MutexLock lock(mutex_);
-    if (is_waiting_ && !pending_.has_value()) {
+    if (obstacle_.awaits_machines && !pending_.has_value()) {
       pending_ = std::move(creation);
       return;
     }
-    if (is_waiting_) refusal = "another regent create is running";
+    if (obstacle_.awaits_machines) refusal = "another regent create is running";
   }
   creation.done(absl::FailedPreconditionError(refusal));
 }
 
-void CreationEndpoint::SetWaiting(bool is_waiting) {
+CommandAnswer CreationEndpoint::DescribeWait() {
+  const MutexLock lock(mutex_);
+  return obstacle_.awaits_machines ? CommandAnswer{kExitDone, obstacle_.text}
+                                   : CommandAnswer{kExitNot, kAwaitsNoMachines};
+}
+
+void CreationEndpoint::SetObstacle(const Obstacle& obstacle) {
   {
     const MutexLock lock(mutex_);
-    is_waiting_ = is_waiting;
+    obstacle_ = obstacle;
   }
-  if (is_waiting) return;
+  if (obstacle.awaits_machines) return;
   if (std::optional<CreationRequest> creation = Take())
     creation->done(absl::FailedPreconditionError(kAwaitsNoMachines));
 }

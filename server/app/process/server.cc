@@ -33,7 +33,6 @@
 #include "server/base/runtime/mutex.h"
 #include "server/base/runtime/system_error.h"
 #include "server/base/runtime/thread_loop.h"
-#include "server/startup/start/founding.h"
 #include "server/startup/start/joining_node.h"
 #include "server/startup/start/open_node_storage.h"
 #include "server/startup/start/watched_files.h"
@@ -159,16 +158,16 @@ absl::Status Process::OpenStorage(int64_t quota_bytes, const ThreadPlan& threads
   };
   parts.take_creation_request = [this] { return creation_.Take(); };
   std::optional<WaitingPage> page;
-  const auto may_wait = [&](const std::string& why) {
+  const auto may_wait = [&](const Obstacle& obstacle) {
     if (!page.has_value() && settings_.self_healing) page.emplace(addresses.metrics, metrics_);
-    const std::string shown = WithProgress(why);
+    const std::string shown = WithProgress(obstacle.text);
     if (page.has_value()) page->SetObstacle(shown);
     if (control_socket_ != nullptr) control_socket_->SetObstacle(shown);
-    creation_.SetWaiting(why.starts_with(kWaitsForMachines));
-    return events_.may_wait(why);
+    creation_.SetObstacle(obstacle);
+    return events_.may_wait(obstacle.text);
   };
   REGENT_ASSIGN_OR_RETURN(storage_, OpenNodeStorage(settings_, std::move(parts), DrawSeed(), metrics_, may_wait));
-  creation_.SetWaiting(false);
+  creation_.SetObstacle({});
   REGENT_RETURN_IF_ERROR(storage::SyncAncestors(*files_, storage_->folder->wal_path()));
   return storage::SyncAncestors(*files_, PeerFixtures(settings_));
 }

@@ -1,6 +1,7 @@
 #include "server/startup/start/founding.h"
 
 #include <algorithm>
+#include <format>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
@@ -29,33 +30,37 @@ std::string AbsentMachines(const ClusterFile& file, const RollCall& roll) {
   return absl::StrJoin(absent, ", ");
 }
 
-std::string WhyFoundingWaits(const ClusterFile& file, uint64_t process, const RollCall& roll) {
-  const std::string absent = AbsentMachines(file, roll);
+FoundingDecision DecideToWait(const ClusterFile& file, uint64_t process, const RollCall& roll) {
   if (process == 0) {
-    return "this node has belonged to a cluster, and finds no member of " + file.name +
-           " at the listed addresses. Start a member, mount this node's disk, or join with a token. Only to begin a "
-           "new cluster, run regent join with --move-data-aside";
+    return {.why = std::format(
+                "this node has belonged to a cluster, and finds no member of {} at the listed addresses. Start a "
+                "member, mount this node's disk, or join with a token. Only to begin a new cluster, run regent join "
+                "with --move-data-aside",
+                file.name)};
   }
-  const std::string waits = kWaitsForMachines;
-  if (!absent.empty()) {
-    return waits + absent + ", to join or create the cluster " + file.name +
-           (AnswersOf(process, roll) == 0 ? "; this machine itself answers at none of the listed addresses and ports"
-                                          : "");
+  const auto wait_for = [](const std::string& what) {
+    return FoundingDecision{.why = "this node waits for " + what, .awaits_machines = true};
+  };
+  if (const std::string absent = AbsentMachines(file, roll); !absent.empty()) {
+    const bool is_unlisted = AnswersOf(process, roll) == 0;
+    return wait_for(
+        std::format("{}, to join or create the cluster {}{}", absent, file.name,
+                    is_unlisted ? "; this machine itself answers at none of the listed addresses and ports" : ""));
   }
   for (const absl::StatusOr<RollAnswer>& answer : roll) {
     if (AnswersOf(answer->process, roll) > 1)
-      return NodeText(answer->sender) +
-             " leads to the same machine as another listed address: correct the addresses, or /etc/hosts";
+      return {.why = NodeText(answer->sender) +
+                     " leads to the same machine as another listed address: correct the addresses, or /etc/hosts"};
   }
   const std::string first = NodeText(file.nodes[0]);
   const uint64_t creator = WaitingProcess(roll[0]);
   const auto deaf =
       std::find_if(roll.begin() + 1, roll.end(), [creator](const auto& answer) { return answer->first != creator; });
   if (deaf == roll.end())
-    return absl::StrCat(waits, first, " to create the cluster ", file.name, "; it must reach all listed machines");
-  return absl::StrCat(
-      waits, NodeText(deaf->value().sender), " to reach ", first, ", which creates the cluster ", file.name,
-      deaf->value().first == 0 ? "" : "; if this lasts, check that all files list the same nodes in the same order");
+    return wait_for(std::format("{} to create the cluster {}; it must reach all listed machines", first, file.name));
+  return wait_for(std::format(
+      "{} to reach {}, which creates the cluster {}{}", NodeText(deaf->value().sender), first, file.name,
+      deaf->value().first == 0 ? "" : "; if this lasts, check that all files list the same nodes in the same order"));
 }
 
 // The roll call as if the file did not list the machines in `absent`. Empty if one of them has answered.
@@ -105,7 +110,7 @@ FoundingDecision DecideOnRollCall(const ClusterFile& file, uint64_t process, con
               AnswersOf(waiting, now) == 1;
   }
   if (creates) return {.kind = FoundingDecision::Kind::kCreate};
-  return {.why = WhyFoundingWaits(file, process, now)};
+  return DecideToWait(file, process, now);
 }
 
 absl::Status CheckCreationWithout(const std::string& absent, const ClusterFile& file, uint64_t process,

@@ -30,9 +30,6 @@
 
 namespace regent::server {
 
-// How FoundingDecision::why begins if the machine needs nothing but the other machines.
-inline constexpr char kWaitsForMachines[] = "this node waits for ";
-
 // The answers of the listed machines, in the order of the file. Errors: Unavailable if a machine is silent, and
 // Unauthenticated if it does not prove the file's secret.
 using RollCall = std::vector<absl::StatusOr<RollAnswer>>;
@@ -42,6 +39,7 @@ struct FoundingDecision {
   Kind kind = Kind::kWait;
   std::vector<JoinTarget> members;  // for kJoin: those to ask, with complete tokens
   std::string why;                  // for kWait and kRefuse, as text for the operator
+  bool awaits_machines = false;     // for kWait: this machine needs nothing but the other machines
 };
 
 // `process` is the number with which this machine has answered as a waiting one. It is 0 if the machine has traces of a

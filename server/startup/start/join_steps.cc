@@ -173,11 +173,11 @@ void JoinSteps::OnRollCall(const ClusterFile& file, RollCall roll, StepDone done
   last_roll_ = std::move(roll);
   if (decision.kind == FoundingDecision::Kind::kWait) {
     if (waiting_ != nullptr) waiting_->SetFirst(WaitingProcess(last_roll_[0]));
-    if (HasMemberFileOutside(settings_)) return Pause(decision.why, std::move(done));
-    return Pause("this node finds no member of " + file.name +
-                     " at the listed addresses. If the cluster exists, mount the data disks, or start a member. To "
-                     "create the cluster, restart each listed machine with --member-file-dir, a directory that is not "
-                     "on its data disk",
+    if (HasMemberFileOutside(settings_)) return Pause({decision.why, decision.awaits_machines}, std::move(done));
+    return Pause({"this node finds no member of " + file.name +
+                  " at the listed addresses. If the cluster exists, mount the data disks, or start a member. To "
+                  "create the cluster, restart each listed machine with --member-file-dir, a directory that is not "
+                  "on its data disk"},
                  std::move(done));
   }
   StopWaiting();
@@ -199,7 +199,7 @@ void JoinSteps::OnRollCall(const ClusterFile& file, RollCall roll, StepDone done
         const std::string advice =
             ". If regent status on " + address +
             " shows no quorum, and the other voters were reinstalled or lost, run regent recover there";
-        Pause(std::string(answer.status().message()) + (absl::IsUnavailable(answer.status()) ? advice : ""),
+        Pause({std::string(answer.status().message()) + (absl::IsUnavailable(answer.status()) ? advice : "")},
               std::move(done));
       });
 }
@@ -218,10 +218,10 @@ bool JoinSteps::GrantsCreation(const ClusterFile& file, const FoundingDecision& 
   return allowed.ok();
 }
 
-void JoinSteps::Pause(const std::string& why, StepDone done) {
+void JoinSteps::Pause(const Obstacle& why, StepDone done) {
   constexpr std::chrono::milliseconds kBetweenRollCalls{500};
-  LOG_IF(WARNING, why != waits_for_) << "waiting for the machines of the cluster file" << Field("reason", why)
-                                     << Field("error", RollErrors(last_roll_));
+  LOG_IF(WARNING, why.text != waits_for_.text) << "waiting for the machines of the cluster file"
+                                               << Field("reason", why.text) << Field("error", RollErrors(last_roll_));
   state_.obstacle = waits_for_ = why;
   state_.loop.PostAfter(kBetweenRollCalls, [done = std::move(done)]() mutable { done(absl::OkStatus()); });
 }

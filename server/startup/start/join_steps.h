@@ -52,7 +52,7 @@ class JoinSteps {
   void JoinWithFile(const ClusterFile& file, StepDone done);
   void OnRollCall(const ClusterFile& file, RollCall roll, StepDone done);
   bool GrantsCreation(const ClusterFile& file, const FoundingDecision& decision, const RollCall& roll);
-  void Pause(const std::string& why, StepDone done);
+  void Pause(const Obstacle& why, StepDone done);
   absl::Status CreateAlone(const ClusterFile& file);
   absl::Status JoinAnew(absl::StatusOr<JoinAnswer> answer);
   absl::Status Succeed(JoinAnswer answer);
@@ -75,7 +75,7 @@ class JoinSteps {
   RollCall last_roll_;
   uint64_t rolls_ = 0;
   std::optional<CreationRequest> creation_;  // waits for the next roll call
-  std::string waits_for_;                    // the obstacle after the last roll call
+  Obstacle waits_for_;                       // after the last roll call
 };
 
 }  // namespace regent::server

@@ -59,6 +59,12 @@ struct CreationRequest {
   absl::AnyInvocable<void(absl::Status)> done;  // an error: this request has not created a cluster
 };
 
+// What a start waits for.
+struct Obstacle {
+  std::string text;              // for the operator; empty: the start does not wait
+  bool awaits_machines = false;  // the node needs nothing but the other machines of its cluster file
+};
+
 // What a node's storage is built from. Tests replace single parts.
 struct StorageParts {
   std::shared_ptr<storage::Files> files;

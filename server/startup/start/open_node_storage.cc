@@ -9,9 +9,9 @@
 
 namespace regent::server {
 
-absl::StatusOr<std::unique_ptr<NodeStorage>> OpenNodeStorage(
-    const Settings& settings, StorageParts parts, uint64_t seed, Metrics& metrics,
-    const std::function<bool(const std::string& why)>& may_wait) {
+absl::StatusOr<std::unique_ptr<NodeStorage>> OpenNodeStorage(const Settings& settings, StorageParts parts,
+                                                             uint64_t seed, Metrics& metrics,
+                                                             const std::function<bool(const Obstacle&)>& may_wait) {
   if (parts.host == nullptr) parts.host = OpenSystemHost(settings);
   Questions& questions = parts.host->questions();
   CallingLoop loop;
@@ -19,7 +19,8 @@ absl::StatusOr<std::unique_ptr<NodeStorage>> OpenNodeStorage(
   std::optional<absl::StatusOr<std::unique_ptr<NodeStorage>>> opened;
   starter.Start([&opened](absl::StatusOr<std::unique_ptr<NodeStorage>> result) { opened = std::move(result); });
   while (!opened.has_value()) {
-    const bool is_cancelled = !starter.obstacle().empty() && (may_wait == nullptr || !may_wait(starter.obstacle()));
+    const bool is_cancelled =
+        !starter.obstacle().text.empty() && (may_wait == nullptr || !may_wait(starter.obstacle()));
     is_cancelled ? starter.Cancel() : loop.RunOne(std::chrono::milliseconds(100));
   }
   questions.Drain();

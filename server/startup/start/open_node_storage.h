@@ -16,6 +16,6 @@ namespace regent::server {
 // the start by returning false. If `may_wait` is null, a start that has to wait is cancelled. `seed` must be random.
 absl::StatusOr<std::unique_ptr<NodeStorage>> OpenNodeStorage(
     const Settings& settings, StorageParts parts, uint64_t seed, Metrics& metrics,
-    const std::function<bool(const std::string& why)>& may_wait = nullptr);
+    const std::function<bool(const Obstacle&)>& may_wait = nullptr);
 
 }  // namespace regent::server

@@ -30,7 +30,7 @@ void RepairSteps::CopyStore(StepDone done) {
   const std::string why(state_.Problem().message());
   LOG(WARNING) << "copying the store of another member" << Field("reason", why);
   if (const absl::Status restored = state_.RestoreKey(); !restored.ok()) return done(restored);
-  state_.obstacle = why + ". This node copies the store of another member";
+  state_.obstacle = {why + ". This node copies the store of another member"};
   const auto end =
       [this, done = std::make_shared<StepDone>(std::move(done))](const absl::StatusOr<storage::SnapshotFacts>& copy) {
         fetch_ = nullptr;
@@ -133,7 +133,7 @@ void RepairSteps::Postpone(const std::string& why, StepDone done) {
   facts_.repair = Repair::kPostponed;
   if (why.empty()) return done(absl::OkStatus());
   LOG(WARNING) << "waiting for a repair" << Field("reason", why);
-  state_.obstacle = why + advice;
+  state_.obstacle = {why + advice};
   state_.loop.PostAfter(kLookAgain, [done = std::move(done)]() mutable { done(absl::OkStatus()); });
 }
 

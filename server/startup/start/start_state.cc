@@ -38,8 +38,12 @@ uint64_t StartState::incarnation() const {
 }
 
 absl::Status StartState::Problem() const {
-  if (!found.problem.ok()) return found.problem;
-  if (facts.repair == Repair::kNeeded) return damage;
+  const auto with_advice = [](const absl::Status& problem) {
+    return absl::DataLossError(std::string(problem.message()) +
+                               ". If no other member has the data, regent recover continues with the store");
+  };
+  if (!found.problem.ok()) return found.has_lost_log ? with_advice(found.problem) : found.problem;
+  if (facts.repair == Repair::kNeeded) return is_damage_in_log ? with_advice(damage) : damage;
   if (found.damage.has_value()) {
     const std::string prefix = "the store is damaged: ";
     return absl::DataLossError(found.damage->what.starts_with(prefix) ? found.damage->what

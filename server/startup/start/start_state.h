@@ -27,13 +27,15 @@ struct StartState {
   storage::Files& files = *parts.files;
   Host& host = *parts.host;
   const std::string data_dir = DataDirectory(settings);
-  Surveyed found;              // what the data directory held before the current step
-  StartFacts facts;            // the input from which NextStep chooses the step
-  absl::Status damage;         // the damage that opening the log or the store has found
-  std::string obstacle;        // what the current step waits for, as text for the operator; empty: nothing
-  std::string declined;        // why the last `regent recover` was not carried out; empty: there was none
-  bool has_found_key = false;  // the node's key may be older than this process
-  JoinClient join_client{{settings, files, host, loop, [this](const std::string& why) { obstacle = why + Advice(); }}};
+  Surveyed found;                 // what the data directory held before the current step
+  StartFacts facts;               // the input from which NextStep chooses the step
+  absl::Status damage;            // the damage that opening the log or the store has found
+  Obstacle obstacle;              // of the current step
+  bool is_damage_in_log = false;  // as opposed to the store
+  std::string declined;           // why the last `regent recover` was not carried out; empty: there was none
+  bool has_found_key = false;     // the node's key may be older than this process
+  JoinClient join_client{
+      {settings, files, host, loop, [this](const std::string& why) { obstacle = {why + Advice()}; }}};
 
   // The *incarnation* is a random number that identifies a data directory, so that peers notice when a member has lost
   // its data. incarnation() returns the stored number. If the directory is new, or an older version of Regent has

@@ -36,12 +36,6 @@ absl::Status WithAdvice(const absl::Status& status) {
   return absl::Status(status.code(), std::string(status.message()) + kDirectoryAdvice);
 }
 
-absl::Status WithRecoveryAdvice(const absl::Status& problem) {
-  if (!absl::IsDataLoss(problem) || !absl::StrContains(problem.message(), "the log")) return problem;
-  return absl::DataLossError(std::string(problem.message()) +
-                             ". If no other member has the data, regent recover continues with the store");
-}
-
 }  // namespace
 
 Starter::Starter(const Settings& settings, StorageParts parts, Loop& loop, uint64_t seed, Metrics& metrics)
@@ -58,7 +52,7 @@ void Starter::Start(Done done) {
 
 void Starter::Cancel() {
   repairs_.Cancel();
-  Fail(lock_error_.ok() ? absl::CancelledError(state_.obstacle) : lock_error_);
+  Fail(lock_error_.ok() ? absl::CancelledError(state_.obstacle.text) : lock_error_);
 }
 
 void Starter::TakeStep() {
@@ -73,7 +67,7 @@ void Starter::TakeStep() {
   step_ = NextStep(facts_);
   if (step_ != StartStep::kJoinWithToken) joins_.StopWaiting();
   Begin(step_, [this](const absl::Status& status) {
-    state_.obstacle.clear();
+    state_.obstacle = {};
     if (!status.ok()) return Fail(status);
     if (step_ == StartStep::kRun || step_ == StartStep::kServeAsSpare) return done_(std::move(storage_));
     state_.loop.Post([this] { TakeStep(); });
@@ -111,7 +105,7 @@ void Starter::Begin(StartStep step, StepDone done) {
   const TakeOverOptions take_over{data_dir_, settings_.wal_dir, settings_.name, state_.new_incarnation()};
   switch (step) {
     case StartStep::kRefuse:
-      return done(WithRecoveryAdvice(state_.Problem()));
+      return done(state_.Problem());
     case StartStep::kTakeOver:
       return done(TakeOverEtcd(files_, state_.parts.open_engine, take_over));
     case StartStep::kFinishTakeOver:
@@ -194,7 +188,7 @@ void Starter::Lock(Duration waited, StepDone done) {
   LOG_IF(WARNING, waited % kLockReport == Duration::zero())
       << "waiting for another process to release the data directory" << Field("data-dir", data_dir_)
       << Field("lock", held_lock_) << Field("waited", std::to_string(waited / std::chrono::seconds(1)) + "s");
-  state_.obstacle = "another process uses the data directory " + data_dir_;
+  state_.obstacle = {"another process uses the data directory " + data_dir_};
   state_.loop.PostAfter(
       kLockRetry, [this, waited, done = std::move(done)]() mutable { Lock(waited + kLockRetry, std::move(done)); });
 }
@@ -220,9 +214,9 @@ absl::Status Starter::Reopen() {
   if (!absl::IsDataLoss(opened)) return opened;
   state_.damage = std::move(opened);
   facts_.repair = Repair::kNeeded;
-  const bool is_in_log = opened_.log == nullptr || (opened_.state_machine != nullptr &&
-                                                    opened_.state_machine->applied() > opened_.recovered.last_index);
-  facts_.has_tried_copy = facts_.has_tried_copy || is_in_log;
+  state_.is_damage_in_log = opened_.log == nullptr || (opened_.state_machine != nullptr &&
+                                                       opened_.state_machine->applied() > opened_.recovered.last_index);
+  facts_.has_tried_copy = facts_.has_tried_copy || state_.is_damage_in_log;
   return absl::OkStatus();
 }
 

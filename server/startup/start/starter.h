@@ -31,13 +31,12 @@ class Starter {
   using Done = absl::AnyInvocable<void(absl::StatusOr<std::unique_ptr<NodeStorage>>)>;
   void Start(Done done);
   // Gives up a start that is waiting, and calls `done` with an error. No further task of the loop may run afterwards.
-  // REQUIRES: obstacle() is not empty.
+  // REQUIRES: obstacle() has a text.
   void Cancel();
 
   // The current step, or the last one after the start has ended.
   StartStep step() const { return step_; }
-  // What the start waits for, as text for the operator. Empty if it does not wait.
-  const std::string& obstacle() const { return state_.obstacle; }
+  const Obstacle& obstacle() const { return state_.obstacle; }
 
  private:
   void TakeStep();

@@ -61,8 +61,9 @@ absl::StatusOr<Contents> FindContents(storage::Files& files, storage::DataFolder
     return absl::DataLossError(found.damage->what);
   if (lacks_log) {
     // Term and vote show that this is the right directory.
-    REGENT_ASSIGN_OR_RETURN(const bool has_vote, files.Exists(layout::In(folder.wal_path(), layout::kHardStates[0])));
-    if (has_vote) return absl::DataLossError("all segments of the log in " + folder.wal_path() + " are missing");
+    REGENT_ASSIGN_OR_RETURN(found.has_lost_log, files.Exists(layout::In(folder.wal_path(), layout::kHardStates[0])));
+    if (found.has_lost_log)
+      return absl::DataLossError("all segments of the log in " + folder.wal_path() + " are missing");
     return Contents::kMemberWithoutLog;
   }
   if (folder.has_lost_identity()) return Contents::kDamaged;
@@ -117,6 +118,7 @@ Surveyed Survey(storage::Files& files, const Settings& settings) {
   // A log that was elsewhere may only be unmounted, or the flag may be wrong.
   if (found.contents == Contents::kMemberWithoutLog && file->separate_log == 0 && settings.wal_dir.empty()) {
     found.contents = Contents::kDamaged;
+    found.has_lost_log = true;
     found.problem = absl::DataLossError("the log in " + folder.wal_path() + " is missing");
   }
   return found;

@@ -21,6 +21,7 @@ struct Surveyed {
   std::optional<storage::NodeFacts> owner;  // the identity of the member to which the data belongs
   bool has_member_folder = false;           // the folder member/ exists
   bool has_sound_log = false;               // the log and the identity seem intact, so any damage is in the store
+  bool has_lost_log = false;                // the problem is that the log is gone for good
   bool has_take_over_remains = false;       // a conversion of etcd's data has left its working directory
   bool is_self_healing = false;             // a node has run here with --self-healing
   bool is_spare = false;                    // the member file says that the node is a spare, without data
