@@ -14,11 +14,11 @@
 #include "server/cli/backup.h"
 #include "server/cli/control_arguments.h"
 #include "server/cli/control_client.h"
-#include "server/cli/kubernetes_invitation.h"
 #include "server/cli/output.h"
 #include "server/cli/recover.h"
-#include "server/cli/service.h"
-#include "server/cli/service_settings.h"
+#include "server/cli/setup/kubernetes_invitation.h"
+#include "server/cli/setup/service.h"
+#include "server/cli/setup/service_settings.h"
 #include "server/cli/status_view.h"
 
 namespace regent::server {

@@ -12,7 +12,7 @@
 #include "server/base/bucket/site_files.h"
 #include "server/base/config/duration.h"
 #include "server/base/runtime/percent_encoding.h"
-#include "server/cli/archive_start.h"
+#include "server/cli/archive/archive_start.h"
 #include "server/cli/command_line.h"
 #include "server/features/fleet/fleet_reporter.h"
 #include "server/startup/start/cluster_file.h"

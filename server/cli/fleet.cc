@@ -10,7 +10,7 @@
 #include "server/base/bucket/place.h"
 #include "server/base/bucket/site_files.h"
 #include "server/base/config/duration.h"
-#include "server/cli/archive_start.h"
+#include "server/cli/archive/archive_start.h"
 #include "server/cli/output.h"
 #include "server/features/fleet/fleet_output.h"
 

@@ -22,8 +22,8 @@
 #include "server/cli/child_process.h"
 #include "server/cli/control.h"
 #include "server/cli/control_client.h"
-#include "server/cli/service.h"
-#include "server/cli/service_settings.h"
+#include "server/cli/setup/service.h"
+#include "server/cli/setup/service_settings.h"
 #include "server/cli/usage.h"
 
 namespace regent::server {

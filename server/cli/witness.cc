@@ -8,7 +8,7 @@
 #include "server/base/bucket/place_bytes.h"
 #include "server/base/bucket/site_files.h"
 #include "server/base/runtime/printable.h"
-#include "server/cli/archive_start.h"
+#include "server/cli/archive/archive_start.h"
 #include "server/cli/control.h"
 
 namespace regent::server {

@@ -25,7 +25,7 @@
 //   <data-dir>/client/client.sock        for clients on this machine
 //   <data-dir>/control.sock              for operators' commands
 //   <data-dir>/restoring/, taking-over/  a data directory that is being built (server/startup/restore/new_node.h)
-//   <data-dir>/verifying/                a restored store that waits to replace the data (server/cli/setup_restore.h)
+//   <data-dir>/verifying/                a restored store that waits to replace the data (server/cli/setup/setup_restore.h)
 //   <data-dir>/etcd-before-regent/       etcd's files, after Regent has taken over etcd's data directory
 //
 // etcd_guard.h explains the names that make etcd refuse the directory: kProxy, kNoteForEtcd and kEtcdStore.

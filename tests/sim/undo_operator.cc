@@ -75,7 +75,7 @@ class UndoOperator {
     return server::DecodeUndoReport(body->value_or(""));
   }
 
-  // As server/cli/archive_undo.cc follows a job.
+  // As server/cli/archive/archive_undo.cc follows a job.
   UndoReport Undo(bool has_fault) {
     server::UndoOrder order{.scope = {.name = kUndonePrefix}, .writes = true};
     int64_t first = 0;

@@ -1,5 +1,5 @@
 // The parts of --kubernetes that need no kubeadm. The suite `distro` runs the commands.
-#include "server/cli/kubeadm_settings.h"
+#include "server/cli/setup/kubeadm_settings.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -8,10 +8,10 @@
 
 #include "absl/strings/str_split.h"
 #include "server/cli/control_arguments.h"
-#include "server/cli/kubernetes_tools.h"
-#include "server/cli/setup.h"
-#include "server/cli/setup_address.h"
-#include "server/cli/setup_kubernetes.h"
+#include "server/cli/setup/kubernetes_tools.h"
+#include "server/cli/setup/setup.h"
+#include "server/cli/setup/setup_address.h"
+#include "server/cli/setup/setup_kubernetes.h"
 
 namespace regent::server {
 namespace {

@@ -1,5 +1,5 @@
 // The parts of `regent init` and `regent join` that need no service. tests/cluster/joining.py runs the commands.
-#include "server/cli/setup.h"
+#include "server/cli/setup/setup.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -8,9 +8,9 @@
 #include <chrono>
 #include <filesystem>
 
-#include "server/cli/service_settings.h"
-#include "server/cli/start_deadline.h"
-#include "server/cli/unit_text.h"
+#include "server/cli/setup/service_settings.h"
+#include "server/cli/setup/start_deadline.h"
+#include "server/cli/setup/unit_text.h"
 #include "server/transport/peer/join_token.h"
 #include "storage/disk/data_folder.h"
 #include "storage/disk/posix_files.h"
