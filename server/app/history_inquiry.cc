@@ -23,7 +23,7 @@ HistoryInquiry::HistoryInquiry(const Settings& settings, const NodeStorage& stor
       loop_(loop),
       events_(std::move(events)),
       spares_(remembered_.spares) {
-  node_.other_histories().SetAwaitsTestimonies(true);
+  node_.other_histories().SetAwaitsHistorySummaries(true);
 }
 
 KnownHistory HistoryInquiry::history() const {
@@ -33,7 +33,7 @@ KnownHistory HistoryInquiry::history() const {
 
 // The configuration epoch is that of the store: the question is whether this member's data is behind. A member that
 // hangs still remembers its last leader, and would look like a second cluster.
-Testimony HistoryInquiry::DescribeSelf() const {
+HistorySummary HistoryInquiry::DescribeSelf() const {
   return {.cluster_id = facts_.identity.cluster_id,
           .origin = facts_.origin,
           .node_id = facts_.identity.node_id,
@@ -43,24 +43,24 @@ Testimony HistoryInquiry::DescribeSelf() const {
           .epoch = node_.directory().view()->history.epoch};
 }
 
-Testimony HistoryInquiry::DescribeWithLog() const {
-  Testimony own = DescribeSelf();
+HistorySummary HistoryInquiry::DescribeWithLog() const {
+  HistorySummary own = DescribeSelf();
   own.log_end = node_.other_histories().FindSharedLogEnd();
   return own;
 }
 
 std::string HistoryInquiry::Answer(std::string_view payload, const std::string& key) {
-  const std::optional<Testimony> question = DecodeTestimony(payload);
+  const std::optional<HistorySummary> question = DecodeHistorySummary(payload);
   if (!question.has_value()) return "";
   const std::shared_ptr<const ClusterView> cluster = node_.directory().view();
   const uint64_t id = cluster->OwnerOf(key);
   loop_.Post([this, question = *question, id] { Hear(question, id, id != 0); });
   const bool is_known = id != 0 || std::ranges::count(cluster->retired, key, &storage::NodeRecord::key) > 0;
-  Testimony answer =
+  HistorySummary answer =
       AnswerQuestion(DescribeSelf(), history(), node_.directory().ForJoiners(), *question, key, is_known);
   if (question->log_end.has_value() && Contains(cluster->terms, cluster->history.epoch.entry.index, *question->log_end))
     answer.log_end = question->log_end;
-  return EncodeTestimony(answer);
+  return EncodeHistorySummary(answer);
 }
 
 void HistoryInquiry::Tick() {
@@ -71,7 +71,7 @@ void HistoryInquiry::Tick() {
       (asked_at_ != MonotonicTime() && loop_.Now() - asked_at_ < interval * settings_.election_timeout))
     return;
   asked_at_ = loop_.Now();
-  if (absent.empty()) return node_.other_histories().SetAwaitsTestimonies(false);
+  if (absent.empty()) return node_.other_histories().SetAwaitsHistorySummaries(false);
   std::rotate(absent.begin(), absent.begin() + static_cast<std::ptrdiff_t>(next_ % absent.size()), absent.end());
   absent.resize(std::min(absent.size(), kAskedAtOnce));
   next_ += absent.size();
@@ -108,14 +108,14 @@ std::vector<api::Member> HistoryInquiry::FindAbsent() {
 }
 
 void HistoryInquiry::Ask(const api::Member& node) {
-  questions_.AskForHistory(node, DescribeWithLog(), 3 * PatienceForMemberList(settings_), loop_,
-                           [this, id = node.id](const std::optional<HeardTestimony>& heard) {
-                             if (heard.has_value()) Hear(heard->testimony, id, heard->has_known_key);
-                             if (--unanswered_ == 0) node_.other_histories().SetAwaitsTestimonies(false);
+  questions_.AskForHistory(node, DescribeWithLog(), 3 * MemberListTimeout(settings_), loop_,
+                           [this, id = node.id](const std::optional<HeardHistorySummary>& heard) {
+                             if (heard.has_value()) Hear(heard->summary, id, heard->has_known_key);
+                             if (--unanswered_ == 0) node_.other_histories().SetAwaitsHistorySummaries(false);
                            });
 }
 
-void HistoryInquiry::Hear(const Testimony& other, uint64_t id, bool has_known_key) {
+void HistoryInquiry::Hear(const HistorySummary& other, uint64_t id, bool has_known_key) {
   if (node_.other_histories().Hear(DescribeWithLog(), other, id, has_known_key) && !other.members.empty())
     events_.on_members(other);
 }

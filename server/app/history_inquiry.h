@@ -3,8 +3,8 @@
 // diverging sequences of committed entries.
 //
 // To find that out, each member questions the nodes from which it receives no messages. Question and answer are each a
-// *testimony*, in which a node states the latest change of the members that it has seen
-// (server/transport/peer/testimony.h). This class only exchanges the testimonies;
+// *history summary*, in which a node states the latest change of the members that it has seen
+// (server/transport/peer/history_summary.h). This class only exchanges the history summaries;
 // server/healing/history/other_histories.h evaluates them.
 //
 // The first round of questions comes at the start, before this member votes. Further rounds follow every 2 election
@@ -26,15 +26,15 @@
 #include "server/app/node.h"
 #include "server/base/config/settings.h"
 #include "server/startup/start/node_storage.h"
-#include "server/transport/peer/testimony.h"
+#include "server/transport/peer/history_summary.h"
 
 namespace regent::server {
 
 class HistoryInquiry {
  public:
   struct Events {
-    // Receives a testimony that lists the members of a cluster that has continued without this member.
-    std::function<void(const Testimony&)> on_members;
+    // Receives a history summary that lists the members of a cluster that has continued without this member.
+    std::function<void(const HistorySummary&)> on_members;
     // The result of spares() has changed.
     std::function<void()> on_spares_changed;
   };
@@ -44,8 +44,8 @@ class HistoryInquiry {
 
   void Start() { Tick(); }
 
-  // Answers another node's question, for TransportEvents::on_testimony. `key` identifies the sender's public key.
-  // Returns the encoded testimony, or an empty string if `payload` is malformed. From any thread.
+  // Answers another node's question, for TransportEvents::on_history_summary. `key` identifies the sender's public key.
+  // Returns the encoded history summary, or an empty string if `payload` is malformed. From any thread.
   std::string Answer(std::string_view payload, const std::string& key);
   // The latest history that this node knows. Until the node is ready, the result may come from the member file, which
   // can be ahead of the store, as on a former spare that is still copying the data. From any thread.
@@ -54,12 +54,12 @@ class HistoryInquiry {
   const std::vector<api::Member>& spares() const { return spares_; }
 
  private:
-  Testimony DescribeSelf() const;  // from any thread
-  Testimony DescribeWithLog() const;
+  HistorySummary DescribeSelf() const;  // from any thread
+  HistorySummary DescribeWithLog() const;
   void Tick();
   std::vector<api::Member> FindAbsent();
   void Ask(const api::Member& node);
-  void Hear(const Testimony& other, uint64_t id, bool has_known_key);
+  void Hear(const HistorySummary& other, uint64_t id, bool has_known_key);
 
   const Settings& settings_;
   const storage::NodeFacts facts_;

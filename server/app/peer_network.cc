@@ -88,7 +88,7 @@ void PeerNetwork::AskForMembers(api::Member member, Questions::MembersDone done)
     if (url.secure && std::ranges::count(listed, url) == 0)
       member.peer_urls.insert(member.peer_urls.begin(), "https://" + ToText(url.address));
   }
-  host_.questions().AskForMembers(std::move(member), PatienceForMemberList(settings_), raft_loop_,
+  host_.questions().AskForMembers(std::move(member), MemberListTimeout(settings_), raft_loop_,
                                   [this, done = std::move(done)](absl::StatusOr<ClusterMembers> list) mutable {
                                     done(RefuseForeignList(std::move(list), facts_.identity.cluster_id, facts_.origin));
                                   });
@@ -105,10 +105,10 @@ std::vector<api::Member> PeerNetwork::WithOwnKey(std::vector<api::Member> member
 void PeerNetwork::Attach(Node& node, const std::vector<api::Member>& members) {
   node_ = &node;
   if (RepairsItself(settings_)) {
-    inquiry_.emplace(
-        settings_, parts_.storage, node, raft_loop_,
-        HistoryInquiry::Events{.on_members = [this](const Testimony& witness) { later_members_ = witness.members; },
-                               .on_spares_changed = parts_.events.on_changed});
+    inquiry_.emplace(settings_, parts_.storage, node, raft_loop_,
+                     HistoryInquiry::Events{
+                         .on_members = [this](const HistorySummary& witness) { later_members_ = witness.members; },
+                         .on_spares_changed = parts_.events.on_changed});
   }
   SetMembers(members);
 }
@@ -145,7 +145,7 @@ TransportEvents PeerNetwork::MakeEvents() {
             node_->PeerGone(peer);
           },
       .on_refused = [this](raft::NodeId peer, const Refusal& refusal) { OnRefused(peer, refusal); },
-      .judge = [this](const Hello& hello, KeyMatch key) { return Judge(hello, key); },
+      .judge = [this](const Hello& hello, KeyMatch key) { return Evaluate(hello, key); },
       .check_format = [this](raft::NodeId peer, uint8_t readable) { return node_->CheckPeerFormat(peer, readable); },
       .members = [this] { return WithOwnKey(gatekeeper_.incarnations().Complete(node_->directory().ForJoiners())); },
       .page_facts =
@@ -159,7 +159,7 @@ TransportEvents PeerNetwork::MakeEvents() {
               done(std::move(joined));
             });
           },
-      .on_testimony =
+      .on_history_summary =
           [this](std::string_view payload, const std::string& key) {
             return inquiry_.has_value() ? inquiry_->Answer(payload, key) : "";
           },
@@ -176,9 +176,9 @@ TransportEvents PeerNetwork::MakeEvents() {
 
 // ---- on the transport's thread -------------------------------------------------------------------------------------
 
-std::optional<Refusal> PeerNetwork::Judge(const Hello& hello, KeyMatch key) {
+std::optional<Refusal> PeerNetwork::Evaluate(const Hello& hello, KeyMatch key) {
   std::optional<Refusal> refusal =
-      gatekeeper_.Judge(hello, node_->StandingOf(hello.from, hello.command_format), key, raft_loop_.Now());
+      gatekeeper_.Evaluate(hello, node_->StandingOf(hello.from, hello.command_format), key, raft_loop_.Now());
   if (refusal.has_value()) return refusal;
   was_reached_.store(true);
   return std::nullopt;

@@ -87,7 +87,7 @@ class PeerNetwork {
   Introductions::Environment ForIntroductions();
   TransportEvents MakeEvents();
   // On the transport's thread:
-  std::optional<Refusal> Judge(const Hello& hello, KeyMatch key);
+  std::optional<Refusal> Evaluate(const Hello& hello, KeyMatch key);
   std::string AnswerRollCall() const;
   bool ListensTo(raft::NodeId peer) const;
   void OnRefused(raft::NodeId peer, const Refusal& refusal);

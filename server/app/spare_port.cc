@@ -5,24 +5,25 @@
 #include <utility>
 
 #include "api/contract/status_macros.h"
+#include "server/transport/peer/history_summary.h"
 #include "server/transport/peer/join_requests.h"
 #include "server/transport/peer/peer_urls.h"
-#include "server/transport/peer/testimony.h"
 
 namespace regent::server {
 namespace {
 
 constexpr char kIsSpareText[] = "the node at this address is a spare";
 
-std::string AnswerAsSpare(Testimony own, MemberLinks& links, std::string_view payload, const std::string& key) {
-  const std::optional<Testimony> question = DecodeTestimony(payload);
+std::string AnswerAsSpare(HistorySummary own, MemberLinks& links, std::string_view payload, const std::string& key) {
+  const std::optional<HistorySummary> question = DecodeHistorySummary(payload);
   if (!question.has_value()) return "";
   std::vector<api::Member> members = ToPeers(links.members());
   const bool is_known = std::ranges::count(members, key, &api::Member::key) > 0;
   // The node that asks may know no other node of this history.
   const std::shared_ptr<const SpareAnswer> chosen = links.answer();
   own.has_leader = chosen != nullptr && chosen->serves;
-  return EncodeTestimony(AnswerQuestion(std::move(own), links.history(), std::move(members), *question, key, is_known));
+  return EncodeHistorySummary(
+      AnswerQuestion(std::move(own), links.history(), std::move(members), *question, key, is_known));
 }
 
 // The member that serves this spare, with only its key and its peer URLs.
@@ -52,15 +53,15 @@ absl::StatusOr<std::unique_ptr<SparePort>> SparePort::Open(const Settings& setti
   TransportOptions options{
       .self = {file.node_id}, .listen = std::move(listen), .tls = PeerTls(settings), .keys = &port->keys_};
   REGENT_ASSIGN_OR_RETURN(port->transport_, storage.host->OpenTransport(std::move(options), metrics));
-  const Testimony own{.cluster_id = file.cluster_id,
-                      .origin = file.origin,
-                      .node_id = file.node_id,
-                      .name = settings.name,
-                      .is_spare = true};
+  const HistorySummary own{.cluster_id = file.cluster_id,
+                           .origin = file.origin,
+                           .node_id = file.node_id,
+                           .name = settings.name,
+                           .is_spare = true};
   TransportEvents events;
   events.judge = [](const Hello&, KeyMatch) { return Refusal{RefusalReason::kNotMe, kIsSpareText}; };
   events.on_join = [&links](const JoinRequest& request, JoinDone done) { done(RefuseJoinAsSpare(request, links)); };
-  events.on_testimony = [own, &links](std::string_view payload, const std::string& key) {
+  events.on_history_summary = [own, &links](std::string_view payload, const std::string& key) {
     return AnswerAsSpare(own, links, payload, key);
   };
   events.on_roll_call = [&links] {

@@ -2,7 +2,7 @@
 // two tasks:
 //
 //   * It tells other nodes the latest change of the members that the spare has seen
-//     (server/transport/peer/testimony.h). Members that have returned with old data thus learn that the cluster has
+//     (server/transport/peer/history_summary.h). Members that have returned with old data thus learn that the cluster has
 //     continued without them.
 //   * It redirects a new node that presents a join token to a member. A token leads to the node that issued it, and
 //     the spare may have issued tokens while it was a member itself. It also redirects a roll call

@@ -37,7 +37,7 @@ inline constexpr uint8_t kRowFormat = 1;                 // storage/engine/keys.
 // 4: the callers of commands, the rows of storage/state/auth_rows.h, and downgrades.
 // 5: spares (nodes without data), the number of standbys (members without a vote), and reports with a node's capacity.
 // 6: the state machine limits the work of a transaction (storage/mvcc/txn_work.h); the settings about backups;
-//    testimonies (a node's statement of the history that it has seen) and histories.
+//    history summaries and histories.
 // 7: the commands, rows and settings of the archive (the continuous backup).
 // 8: the commands and rows of a live move (an online migration from another server, the source).
 // 9: a live move from kine; the setting that refuses Kubernetes events; reports with the progress of copies.

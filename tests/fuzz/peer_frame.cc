@@ -10,10 +10,10 @@
 
 #include "server/transport/peer/frame.h"
 #include "server/transport/peer/hello.h"
+#include "server/transport/peer/history_summary.h"
 #include "server/transport/peer/join_requests.h"
 #include "server/transport/peer/message_codec.h"
 #include "server/transport/peer/note_codec.h"
-#include "server/transport/peer/testimony.h"
 
 namespace {
 
@@ -33,19 +33,20 @@ void HandleRequestToJoin(std::string_view payload) {
 }
 
 // Spares' messages and the member file carry a history in the same terms.
-void HandleTestimony(std::string_view payload) {
+void HandleHistorySummary(std::string_view payload) {
   const server::KnownHistory history = server::DecodeKnownHistory(payload);
   if (history.epoch.entry != raft::LogEnd{} &&
       server::DecodeKnownHistory(server::EncodeKnownHistory(history)) != history)
     std::abort();
-  const auto testimony = server::DecodeTestimony(payload);
-  if (!testimony.has_value()) return;
-  const std::string again = server::EncodeTestimony(*testimony);
-  if (server::DecodeTestimony(std::string_view(again).substr(server::kFrameHeaderBytes + 1)) != testimony) std::abort();
+  const auto summary = server::DecodeHistorySummary(payload);
+  if (!history_summary.has_value()) return;
+  const std::string again = server::EncodeHistorySummary(*summary);
+  if (server::DecodeHistorySummary(std::string_view(again).substr(server::kFrameHeaderBytes + 1)) != summary)
+    std::abort();
 }
 
 void Handle(const server::Frame& frame) {
-  if (frame.kind == server::FrameKind::kTestimony) return HandleTestimony(frame.payload);
+  if (frame.kind == server::FrameKind::kHistorySummary) return HandleHistorySummary(frame.payload);
   if (frame.kind == server::FrameKind::kHello) {
     const auto hello = server::DecodeHello(frame.payload);
     if (hello.ok()) (void)server::CommonVersion(*hello);

@@ -275,7 +275,7 @@ TEST_F(FoundFaults, AMemberThatReachesOnlyItsSuccessorKeepsItsData) {
   EXPECT_EQ(cut.id(), id);
 }
 
-// Heartbeats and testimonies are small, so the member has a leader now and then, but never learns of the later voters.
+// Heartbeats and history summaries are small, so the member has a leader now and then, but never learns of the later voters.
 TEST_F(FoundFaults, AMemberThatLosesLargeMessagesHasNoOtherHistory) {
   Build(1);
   Installation &cut = site_.leader(), &sound = *site_.followers()[0];

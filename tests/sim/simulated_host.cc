@@ -175,16 +175,17 @@ void SimulatedHost::AskForMembers(api::Member node, std::chrono::milliseconds ti
       });
 }
 
-void SimulatedHost::AskForHistory(api::Member node, server::Testimony question, std::chrono::milliseconds timeout_each,
-                                  Loop& loop, TestimonyDone done) {
-  const auto serve = [expected = node.key, own = Read(), asked = PayloadOf(server::EncodeTestimony(question))](
-                         PeerPort& port) -> std::optional<server::HeardTestimony> {
-    const std::string frame = port.events().on_testimony ? port.events().on_testimony(asked, own) : "";
+void SimulatedHost::AskForHistory(api::Member node, server::HistorySummary question,
+                                  std::chrono::milliseconds timeout_each, Loop& loop, HistorySummaryDone done) {
+  const auto serve = [expected = node.key, own = Read(), asked = PayloadOf(server::EncodeHistorySummary(question))](
+                         PeerPort& port) -> std::optional<server::HeardHistorySummary> {
+    const std::string frame = port.events().on_history_summary ? port.events().on_history_summary(asked, own) : "";
     if (frame.empty()) return std::nullopt;
-    return server::HeardTestimony{server::DecodeTestimony(PayloadOf(frame)).value(),
-                                  !expected.empty() && port.key() == expected};
+    return server::HeardHistorySummary{server::DecodeHistorySummary(PayloadOf(frame)).value(),
+                                       !expected.empty() && port.key() == expected};
   };
-  AskInOrder<server::HeardTestimony>(std::move(node.peer_urls), timeout_each, serve, OnLoop(loop, std::move(done)));
+  AskInOrder<server::HeardHistorySummary>(std::move(node.peer_urls), timeout_each, serve,
+                                          OnLoop(loop, std::move(done)));
 }
 
 void SimulatedHost::AskForRoll(server::JoinTarget target, std::chrono::milliseconds timeout, Loop& loop,

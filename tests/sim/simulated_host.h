@@ -60,8 +60,8 @@ class SimulatedHost final : public server::Host, private server::OwnKey, private
   void AskForMembers(api::Member node, std::chrono::milliseconds timeout_each, Loop& loop, MembersDone done) override;
   void AskToJoin(server::JoinTarget target, server::JoinRequest request, std::chrono::milliseconds timeout, Loop& loop,
                  server::JoinDone done) override;
-  void AskForHistory(api::Member node, server::Testimony question, std::chrono::milliseconds timeout_each, Loop& loop,
-                     TestimonyDone done) override;
+  void AskForHistory(api::Member node, server::HistorySummary question, std::chrono::milliseconds timeout_each,
+                     Loop& loop, HistorySummaryDone done) override;
   void AskForRoll(server::JoinTarget target, std::chrono::milliseconds timeout, Loop& loop, RollDone done) override;
   void Drain() override {}
 

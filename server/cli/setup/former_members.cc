@@ -11,8 +11,8 @@
 #include "server/base/net/self_certificate.h"
 #include "server/base/runtime/printable.h"
 #include "server/transport/peer/fetch_members.h"
+#include "server/transport/peer/history_summary.h"
 #include "server/transport/peer/peer_urls.h"
-#include "server/transport/peer/testimony.h"
 
 namespace regent::server {
 namespace {
@@ -30,9 +30,9 @@ std::string DescribeIfRunning(const api::Member& node, const Surveyed& own, cons
     // The members of a static cluster without TLS answer only a request for their list.
     if (!url[0].secure && node.name != self.name && FetchMembers(url, std::nullopt, kFormerNodeTimeout).ok())
       return shown(node.name);
-    const auto heard = AskForTestimony({.peer_urls = {text}, .key = node.key}, {}, tls, kFormerNodeTimeout);
-    if (!heard.has_value() || heard->testimony.node_id == self.identity.node_id) continue;
-    if (heard->has_known_key || heard->testimony.name == node.name) return shown(heard->testimony.name);
+    const auto heard = AskForHistorySummary({.peer_urls = {text}, .key = node.key}, {}, tls, kFormerNodeTimeout);
+    if (!heard.has_value() || heard->summary.node_id == self.identity.node_id) continue;
+    if (heard->has_known_key || heard->summary.name == node.name) return shown(heard->summary.name);
   }
   return "";
 }

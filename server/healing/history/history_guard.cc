@@ -280,7 +280,7 @@ void HistoryGuard::UpdateFloor() {
       .applied = newest_applied(), .outdated = IsOutdated(), .best_log = raft::LogEnd{own.term, own.index}};
   const raft::Configuration& all = driver.configuration();
   const bool awaits_check_ins = awaits_check_ins_ && all.voters.size() < 3;
-  bool all_report = !awaits_testimonies_ && !awaits_check_ins;
+  bool all_report = !awaits_history_summaries_ && !awaits_check_ins;
   for (const auto* part : {&all.voters, &all.outgoing_voters, &all.learners}) {
     for (const raft::NodeId id : *part) {
       if (id == self_) continue;

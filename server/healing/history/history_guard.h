@@ -69,9 +69,9 @@ class HistoryGuard {
   // Rule 4: call it when another node has shown `entry`, a configuration entry that is later than this member's and has
   // other voters. Raises the floor to `entry`, and checks whether this member is overtaken.
   void OnShown(raft::LogEnd entry);
-  // Rule 4: set it to true while the other nodes are being asked for their history (their "testimony") after the start.
+  // Rule 4: set it to true while the other nodes are being asked for their history after the start.
   // The wait of rule 1 then includes their answers.
-  void SetAwaitsTestimonies(bool awaits) { awaits_testimonies_ = awaits; }
+  void SetAwaitsHistorySummaries(bool awaits) { awaits_history_summaries_ = awaits; }
   bool is_overtaken() const { return is_overtaken_.load(); }  // from any thread
   // Whether this member is overtaken, or has been shown an entry and finds no leader that has the entry.
   bool is_held_back() const { return is_overtaken() || (shown_ != raft::LogEnd{} && replica_.driver.leader() == 0); }
@@ -127,7 +127,7 @@ class HistoryGuard {
   bool awaits_reports_;
   MonotonicTime started_;
   MonotonicTime save_at_;
-  bool awaits_testimonies_ = false;
+  bool awaits_history_summaries_ = false;
   raft::LogEnd shown_;  // zero: this member has all entries that were shown to it
   raft::LogEnd checked_in_;
   bool awaits_check_ins_ = false;

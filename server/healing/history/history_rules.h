@@ -1,7 +1,7 @@
 // The pure functions with which a member detects a split brain or a disk that went back in time, and decides which
 // candidates may get its vote. history_guard.h and other_histories.h gather the facts and act on the results.
 //
-// A *history* is a sequence of committed entries; a healthy cluster has only one. A *testimony* is a node's statement
+// A *history* is a sequence of committed entries; a healthy cluster has only one. A *history summary* is a node's statement
 // of which history it has (server/transport/messages/known_history.h). A *recovery* (`regent recover`) lets one member
 // continue alone, and *leaves behind* the others.
 #pragma once
@@ -45,17 +45,17 @@ struct FloorFacts {
 // must not vote at all, the floor is above every log. `mutants` are deliberate bugs for tests.
 raft::LogEnd ChooseFloor(const FloorFacts& facts, const NodeMutants& mutants = {});
 
-// What this member knows about the node that has given a testimony.
-struct TestimonyFacts {
+// What this member knows about the node that has given a history summary.
+struct HistorySummaryFacts {
   bool has_known_key = false;    // the node has authenticated with a key that this member knows
   bool is_member = false;        // the node is in this member's Raft configuration
   bool was_left_behind = false;  // a recovery in this member's history has removed the node
   bool is_ready = false;         // this member (not the node) has finished catching up after its start
 };
 
-// What a testimony says about the other node. "Later" and "earlier" compare that node's last change of the members with
+// What a history summary says about the other node. "Later" and "earlier" compare that node's last change of the members with
 // this member's. With kLagsOr..., one of the two nodes may only be catching up, so the result counts only if it lasts.
-enum class TestimonyResult : uint8_t {
+enum class HistorySummaryResult : uint8_t {
   kNothing,       // no sign of a second history
   kOtherRestore,  // the node has a leader, and comes from another restore of a backup
   kLeftBehind,    // the node knows that a recovery has left this member behind
@@ -70,7 +70,8 @@ enum class TestimonyResult : uint8_t {
   kLagsOrOtherRecovery     // as kOtherRecovery, but the node is a member here
 };
 
-// Compares `own`, this member's testimony, with `other`, that of another node.
-TestimonyResult EvaluateTestimony(const Testimony& own, const Testimony& other, const TestimonyFacts& facts);
+// Compares `own`, this member's history summary, with `other`, that of another node.
+HistorySummaryResult EvaluateHistorySummary(const HistorySummary& own, const HistorySummary& other,
+                                            const HistorySummaryFacts& facts);
 
 }  // namespace regent::server

@@ -38,45 +38,45 @@ std::vector<OtherHistories::KnownNode> OtherHistories::Nodes() const {
   return nodes;
 }
 
-bool OtherHistories::Hear(const Testimony& own, const Testimony& other, uint64_t id, bool has_known_key) {
-  const TestimonyFacts facts{
+bool OtherHistories::Hear(const HistorySummary& own, const HistorySummary& other, uint64_t id, bool has_known_key) {
+  const HistorySummaryFacts facts{
       .has_known_key = has_known_key,
       .is_member = !other.is_spare && raft::IsMember(parts_.replica.driver.configuration(), {other.node_id}),
       .was_left_behind = parts_.directory.view()->ContinuedWithout(other.node_id).has_value(),
       .is_ready = parts_.replica.ready.load()};
   const NodeMutants& mutants = parts_.replica.options.mutants;
-  // A link that loses large messages still carries testimonies, and explains why the member lags.
+  // A link that loses large messages still carries history summaries, and explains why the member lags.
   if (parts_.reports.Judge({other.node_id}).keeps_breaking) lags_.erase(other.name);
-  switch (const TestimonyResult result = EvaluateTestimony(own, other, facts)) {
-    case TestimonyResult::kNothing:
+  switch (const HistorySummaryResult result = EvaluateHistorySummary(own, other, facts)) {
+    case HistorySummaryResult::kNothing:
       return false;
-    case TestimonyResult::kOtherRestore:
+    case HistorySummaryResult::kOtherRestore:
       if (PLANTED(mutants.hide_other_restore)) return false;
       Note(other.name, OtherHistory::Kind::kOtherRestore);
       return false;
-    case TestimonyResult::kOlder:
+    case HistorySummaryResult::kOlder:
       Note(other.name, OtherHistory::Kind::kOlder);
       return false;
-    case TestimonyResult::kLagsOrOlder:
+    case HistorySummaryResult::kLagsOrOlder:
       NoteIfLasting(other.name, OtherHistory::Kind::kOlder);
       return false;
-    case TestimonyResult::kLagsOrLaterOfStranger:
+    case HistorySummaryResult::kLagsOrLaterOfStranger:
       NoteIfLasting(other.name, OtherHistory::Kind::kLater);
       return false;
-    case TestimonyResult::kLagsOrOtherRecovery:
+    case HistorySummaryResult::kLagsOrOtherRecovery:
       NoteIfLasting(other.name, OtherHistory::Kind::kRecovered);
       return false;
-    case TestimonyResult::kOtherRecovery:
+    case HistorySummaryResult::kOtherRecovery:
       Note(other.name, OtherHistory::Kind::kRecovered);
       return false;
-    case TestimonyResult::kLeftBehind:
+    case HistorySummaryResult::kLeftBehind:
       if (PLANTED(mutants.ignore_told_recovery)) return false;
       Note(other.name, OtherHistory::Kind::kRecovered);
       parts_.left_behind.OnRefused(
           {.by = {id}, .continued_from = *other.continued_without, .by_spare = other.is_spare});
       return true;
-    case TestimonyResult::kLater:
-    case TestimonyResult::kLaterWithOwnLog:
+    case HistorySummaryResult::kLater:
+    case HistorySummaryResult::kLaterWithOwnLog:
       if (!parts_.guard.active() || PLANTED(mutants.ignore_later_history)) return false;
       parts_.guard.OnShown(other.epoch.entry);
       Note(other.name, OtherHistory::Kind::kLater);
@@ -86,7 +86,7 @@ bool OtherHistories::Hear(const Testimony& own, const Testimony& other, uint64_t
         return false;
       }
       // This member must not follow them: it may have entries of its own with their terms and indexes.
-      if (result == TestimonyResult::kLater || parts_.guard.is_overtaken()) return false;
+      if (result == HistorySummaryResult::kLater || parts_.guard.is_overtaken()) return false;
       ReturnIfLasting(id);
       return true;
   }

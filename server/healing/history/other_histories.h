@@ -2,9 +2,9 @@
 // disks return after their votes have moved to other nodes, or when an operator has recovered (`regent recover`) or
 // restored the cluster elsewhere.
 //
-// The members of one history may know no member of the other. So a member exchanges a *testimony*, a statement of its
+// The members of one history may know no member of the other. So a member exchanges a *history summary*, a statement of its
 // history, with every node that it knows and that does not currently work with it, including spares (nodes without
-// data). server/app/history_inquiry.h does the asking, and this class acts on the testimonies. To *report* a node is to
+// data). server/app/history_inquiry.h does the asking, and this class acts on the history summaries. To *report* a node is to
 // show it in the status for operators. E is the election timeout.
 //
 //   The other node                                          This member
@@ -20,7 +20,7 @@
 //                                                           and only after 10 E
 //
 // Only a node with a known public key can change what this member does. The status reports a node for 30 E after its
-// last testimony, or until the node works with this member again.
+// last history summary, or until the node works with this member again.
 //
 // Owner: the raft loop, unless a function says otherwise.
 #pragma once
@@ -60,17 +60,17 @@ class OtherHistories {
   std::vector<KnownNode> Nodes() const;
   // Whether this member has stopped taking part in Raft, because it has learned of a later history. From any thread.
   bool has_stopped() const { return parts_.guard.is_overtaken(); }
-  // Returns the last entries of this member's log, for its testimony. This member may join a later history only if that
+  // Returns the last entries of this member's log, for its history summary. This member may join a later history only if that
   // history contains them. nullopt: this member must not join one (see HistoryGuard::FindSharedLogEnd).
   std::optional<TermSpan> FindSharedLogEnd() const { return parts_.guard.FindSharedLogEnd(); }
   // Sets whether the first round of questions after the start is still running, for which elections wait.
-  void SetAwaitsTestimonies(bool awaits) { parts_.guard.SetAwaitsTestimonies(awaits); }
+  void SetAwaitsHistorySummaries(bool awaits) { parts_.guard.SetAwaitsHistorySummaries(awaits); }
 
-  // Acts on `other`, the testimony of the node that this member knows under `id`. `own` is this member's testimony.
+  // Acts on `other`, the history summary of the node that this member knows under `id`. `own` is this member's history summary.
   // Returns whether this member may have to join the cluster again, through `other.members`.
-  bool Hear(const Testimony& own, const Testimony& other, uint64_t id, bool has_known_key);
+  bool Hear(const HistorySummary& own, const HistorySummary& other, uint64_t id, bool has_known_key);
   // Call it for each periodic report of the spare `id`. `epoch` is the last change of the members that the spare has
-  // seen, and counts as a short testimony.
+  // seen, and counts as a short history summary.
   void OnSpareReport(uint64_t id, const ConfigurationEpoch& epoch);
   // Call it when `member` has refused this member's connection, because the two come from different restores.
   void OnOtherRestore(raft::NodeId member);
@@ -92,7 +92,7 @@ class OtherHistories {
   const Parts parts_;
   std::map<std::string, Sighting> sightings_;  // by the name of the node
   std::map<std::string, Sighting> lags_;       // by name, too: the nodes that may only be catching up
-  // This member joins the later history at return_at_. The wait restarts if no testimony arrives before return_until_.
+  // This member joins the later history at return_at_. The wait restarts if no history summary arrives before return_until_.
   MonotonicTime return_at_, return_until_;
 };
 

@@ -114,7 +114,7 @@ void JoinClient::AskMember(JoinTarget target, Retries retries, JoinDone done) {
 void JoinClient::Attempt(const std::shared_ptr<Attempts>& attempts) {
   const auto ask = [this, attempts](const JoinTarget& target, JoinDone done) {
     Ask(target, MakeJoinRequest(settings_, environment_.files),
-        attempts->retries == Retries::kBrief ? 6 * PatienceForMemberList(settings_) : kAnswerTimeout, std::move(done));
+        attempts->retries == Retries::kBrief ? 6 * MemberListTimeout(settings_) : kAnswerTimeout, std::move(done));
   };
   ask(attempts->target, [this, attempts, ask](absl::StatusOr<JoinAnswer> answer) {
     std::vector<JoinTarget> referred = TargetsOf(ReferralOf(answer.status()).value_or(api::Member()));
@@ -189,16 +189,16 @@ void JoinClient::AskNextPeer(const std::shared_ptr<Round>& round) {
   const absl::StatusOr<JoinTarget> given = ReadJoinTarget(settings_);
   round->targets = TargetsOf(given.ok() ? AlsoAt(*given, peer) : peer);
   if (file.role == MemberFile::Role::kMember || file.history == KnownHistory()) return AskNextUrl(round);
-  const Testimony question{.cluster_id = file.cluster_id,
-                           .origin = file.origin,
-                           .node_id = file.node_id,
-                           .name = settings_.name,
-                           .is_spare = true,
-                           .epoch = file.history.epoch};
+  const HistorySummary question{.cluster_id = file.cluster_id,
+                                .origin = file.origin,
+                                .node_id = file.node_id,
+                                .name = settings_.name,
+                                .is_spare = true,
+                                .epoch = file.history.epoch};
   environment_.host.questions().AskForHistory(
-      peer, question, 2 * PatienceForMemberList(settings_), loop_,
-      [this, round](const std::optional<HeardTestimony>& heard) {
-        const bool is_older = heard.has_value() && IsBehind(heard->testimony.epoch, round->file.history.epoch);
+      peer, question, 2 * MemberListTimeout(settings_), loop_,
+      [this, round](const std::optional<HeardHistorySummary>& heard) {
+        const bool is_older = heard.has_value() && IsBehind(heard->summary.epoch, round->file.history.epoch);
         is_older ? AskNextPeer(round) : AskNextUrl(round);
       });
 }
@@ -207,7 +207,7 @@ void JoinClient::AskNextUrl(const std::shared_ptr<Round>& round) {
   if (round->targets.empty()) return AskNextPeer(round);
   JoinTarget target = std::move(round->targets.front());
   round->targets.erase(round->targets.begin());
-  Ask(std::move(target), round->request, 6 * PatienceForMemberList(settings_),
+  Ask(std::move(target), round->request, 6 * MemberListTimeout(settings_),
       [this, round](absl::StatusOr<JoinAnswer> answer) {
         if (answer.ok() || absl::IsAborted(answer.status())) return round->done(std::move(answer));
         if (!IsRefusal(round->best)) round->best = answer.status();

@@ -49,7 +49,7 @@ void JoinSteps::AskPeers(StepDone done) {
   absl::StatusOr<Enrolment> own = NewCluster(settings_, state_.incarnation());
   if (!own.ok()) return done(own.status());
   std::erase_if(own->members, [this](const api::Member& member) { return member.name == settings_.name; });
-  AskAllForMembers(state_.host.questions(), own->members, PatienceForMemberList(settings_), state_.loop,
+  AskAllForMembers(state_.host.questions(), own->members, MemberListTimeout(settings_), state_.loop,
                    [this, own = own->facts, done = std::move(done)](const MemberLists& lists) mutable {
                      const absl::StatusOr<NamedPeers> peers = EvaluateNamedPeers(own, lists);
                      facts_.peers = peers.value_or(NamedPeers::kNotAsked);
@@ -68,7 +68,7 @@ void JoinSteps::JoinNamed(StepDone done) {
   const absl::StatusOr<NamedCluster> named = FindNamedCluster(settings_);
   if (!named.ok()) return done(named.status());
   state_.host.questions().AskForMembers(
-      {.peer_urls = named->other_peer_urls}, PatienceForMemberList(settings_), state_.loop,
+      {.peer_urls = named->other_peer_urls}, MemberListTimeout(settings_), state_.loop,
       [this, named = *named, done = std::move(done)](const absl::StatusOr<ClusterMembers>& existing) mutable {
         done(Join(JoinNamedCluster(settings_, state_.incarnation(), named, existing)));
       });

@@ -43,7 +43,7 @@ void RecoverySteps::CountSilent(std::vector<api::Member> members, absl::AnyInvoc
   const auto is_silent = [own](const absl::StatusOr<ClusterMembers>& known) {
     return !RefuseForeignList(known, own.identity.cluster_id, own.origin).ok();
   };
-  AskAllForMembers(state_.host.questions(), members, PatienceForMemberList(state_.settings), state_.loop,
+  AskAllForMembers(state_.host.questions(), members, MemberListTimeout(state_.settings), state_.loop,
                    [is_silent, done = std::move(done)](const MemberLists& lists) mutable {
                      done(static_cast<size_t>(std::ranges::count_if(lists, is_silent)));
                    });
@@ -142,14 +142,14 @@ void RecoverySteps::FindObjection(std::vector<api::Member> members, absl::AnyInv
     if (inquiry->responding_voters > inquiry->voters / 2) inquiry->objection = "most voters respond";
     inquiry->done(inquiry->objection);
   };
-  const Testimony question{.cluster_id = own.identity.cluster_id,
-                           .origin = own.origin,
-                           .node_id = own.identity.node_id,
-                           .name = own.name,
-                           .is_spare = true};
+  const HistorySummary question{.cluster_id = own.identity.cluster_id,
+                                .origin = own.origin,
+                                .node_id = own.identity.node_id,
+                                .name = own.name,
+                                .is_spare = true};
   for (const api::Member& member : members) {
-    const auto hear = [=, this](const std::optional<HeardTestimony>& heard) {
-      const Testimony other = heard.value_or(HeardTestimony()).testimony;
+    const auto hear = [=, this](const std::optional<HeardHistorySummary>& heard) {
+      const HistorySummary other = heard.value_or(HeardHistorySummary()).summary;
       if (other.cluster_id != question.cluster_id || other.origin != question.origin || other.is_spare) {
         inquiry->without_history.push_back(member);
       } else {
@@ -159,8 +159,7 @@ void RecoverySteps::FindObjection(std::vector<api::Member> members, absl::AnyInv
       }
       if (--inquiry->unanswered == 0) CountSilent(inquiry->without_history, finish);
     };
-    state_.host.questions().AskForHistory(member, question, 3 * PatienceForMemberList(state_.settings), state_.loop,
-                                          hear);
+    state_.host.questions().AskForHistory(member, question, 3 * MemberListTimeout(state_.settings), state_.loop, hear);
   }
 }
 

@@ -69,7 +69,7 @@ class Roll : public std::enable_shared_from_this<Roll> {
 }  // namespace
 
 std::chrono::milliseconds RollTimeout(const Settings& settings, uint64_t rolls) {
-  return 6 * PatienceForMemberList(settings) * std::min<uint64_t>(1 + rolls / 3, 5);
+  return 6 * MemberListTimeout(settings) * std::min<uint64_t>(1 + rolls / 3, 5);
 }
 
 void CallRoll(const ClusterFile& file, std::chrono::milliseconds timeout, Questions& questions, Loop& loop,

@@ -34,8 +34,8 @@ KnownHistory MakeKnownHistory(const std::optional<raft::Entry>& configuration,
   return history;
 }
 
-Testimony AnswerQuestion(Testimony own, const KnownHistory& history, std::vector<api::Member> members,
-                         const Testimony& question, const std::string& key, bool is_known) {
+HistorySummary AnswerQuestion(HistorySummary own, const KnownHistory& history, std::vector<api::Member> members,
+                              const HistorySummary& question, const std::string& key, bool is_known) {
   if (question.cluster_id != own.cluster_id || question.origin != own.origin) return own;
   own.epoch = history.epoch;
   if (const auto found = history.left_behind.find(question.node_id); found != history.left_behind.end())

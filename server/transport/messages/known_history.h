@@ -61,9 +61,9 @@ struct TermSpan {
   bool operator==(const TermSpan&) const = default;
 };
 
-// A node's statement of who it is and which history it has. One node sends its testimony as a question, and the other
-// node answers with its own (server/transport/peer/testimony.h).
-struct Testimony {
+// A node's statement of who it is and which history it has. One node sends its history summary as a question, and the other
+// node answers with its own (server/transport/peer/history_summary.h).
+struct HistorySummary {
   uint64_t cluster_id = 0, origin = 0, node_id = 0;  // `origin`: a digest of the data that was restored, if any
   std::string name;
   bool is_spare = false;
@@ -76,13 +76,13 @@ struct Testimony {
   // Only in an answer:
   std::optional<raft::LogEnd> continued_without;  // `regent recover` removed the asking node at this entry
   std::vector<api::Member> members;               // only id, key and peer_urls; empty if the asking key is unknown
-  bool operator==(const Testimony&) const = default;
+  bool operator==(const HistorySummary&) const = default;
 };
 
-// Completes `own`, this node's testimony, as the answer to `question`. `key` is the key of the asking node, and
+// Completes `own`, this node's history summary, as the answer to `question`. `key` is the key of the asking node, and
 // `is_known` says that a member or a spare has that key. A node with another cluster ID or origin gets `own` unchanged.
-Testimony AnswerQuestion(Testimony own, const KnownHistory& history, std::vector<api::Member> members,
-                         const Testimony& question, const std::string& key, bool is_known);
+HistorySummary AnswerQuestion(HistorySummary own, const KnownHistory& history, std::vector<api::Member> members,
+                              const HistorySummary& question, const std::string& key, bool is_known);
 
 void AppendLogEnd(std::string& out, raft::LogEnd end);
 raft::LogEnd ReadLogEnd(storage::RowReader& reader);

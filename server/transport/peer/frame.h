@@ -35,7 +35,7 @@ enum class FrameKind : uint8_t {
   kKeyedMembers = 8,     // hello.h
   kRestoredMembers = 9,  // hello.h
   kSpare = 10,           // join_requests.h
-  kTestimony = 11,       // testimony.h
+  kHistorySummary = 11,  // history_summary.h
   kRollCall = 12,        // roll_call.h
 };
 

@@ -6,11 +6,12 @@
 
 namespace regent::server {
 
-std::optional<Refusal> Gatekeeper::Judge(const Hello& hello, PeerStanding standing, KeyMatch key, MonotonicTime now) {
+std::optional<Refusal> Gatekeeper::Evaluate(const Hello& hello, PeerStanding standing, KeyMatch key,
+                                            MonotonicTime now) {
   const auto shunned = shunned_until_.find(hello.from);
   const KnownSender sender{
       .standing = std::move(standing), .key = key, .shunned = shunned != shunned_until_.end() && now < shunned->second};
-  if (std::optional<Refusal> refusal = JudgeHello(own_, sender, hello)) return refusal;
+  if (std::optional<Refusal> refusal = EvaluateHello(own_, sender, hello)) return refusal;
   if (PLANTED(own_.mutants.second_life_heard)) return std::nullopt;
   if (std::optional<Refusal> refusal = incarnations_.Judge(hello)) return refusal;
   return copies_.Judge(hello, now, sender.standing.may_be_outdated);

@@ -4,7 +4,7 @@
 // no sockets and no clock.
 //
 // A peer's hello, the first message of its connection, must pass three checks:
-//   1. JudgeHello: the peer belongs to this cluster. A restore from a backup can reuse the IDs, so the peer must also
+//   1. EvaluateHello: the peer belongs to this cluster. A restore from a backup can reuse the IDs, so the peer must also
 //      come from the same restore as this member, if there was one.
 //   2. incarnations.h: the peer has not lost its data directory and started again under its old ID.
 //   3. copies.h: the peer is neither a clone of a running member nor an older disk image.
@@ -30,7 +30,7 @@ class Gatekeeper {
 
   // Returns the refusal, or nullopt to accept the hello. `standing` is what the store says about the sender, such as
   // that it was removed. `key` is the result of comparing the sender's public key with the member list.
-  std::optional<Refusal> Judge(const Hello& hello, PeerStanding standing, KeyMatch key, MonotonicTime now);
+  std::optional<Refusal> Evaluate(const Hello& hello, PeerStanding standing, KeyMatch key, MonotonicTime now);
   // Call it when the peer `by` has refused this member. Returns what this member must do.
   Reaction OnRefused(raft::NodeId by, RefusalReason reason, bool has_leader, MonotonicTime now);
 

@@ -98,8 +98,9 @@ bool Incoming::ServePage() {
 void Incoming::OnFrame(const Frame& frame) {
   if (joining_ != Joining::kNo) return OnJoin(frame);
   if (state_ == State::kUndecided) {
-    if (frame.kind == FrameKind::kTestimony && !key_.empty()) {
-      if (environment_.events.on_testimony) stream_.Write(environment_.events.on_testimony(frame.payload, key_));
+    if (frame.kind == FrameKind::kHistorySummary && !key_.empty()) {
+      if (environment_.events.on_history_summary)
+        stream_.Write(environment_.events.on_history_summary(frame.payload, key_));
       state_ = State::kDropped;
       return;
     }

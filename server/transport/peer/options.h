@@ -94,8 +94,8 @@ struct TransportEvents {
   // A process has completed a TLS handshake for HTTP/2, as spares do (server/transport/forward/entrance.h). `key`: its own. If null, such
   // connections are closed.
   std::function<void(ByteStream stream, const std::string& key)> on_http2;
-  // Returns the answer to a question about the history (testimony.h); empty: none. `key`: of the node that asks. May be null.
-  std::function<std::string(std::string_view payload, const std::string& key)> on_testimony;
+  // Returns the answer to a question about the history (history_summary.h); empty: none. `key`: of the node that asks. May be null.
+  std::function<std::string(std::string_view payload, const std::string& key)> on_history_summary;
   // Returns the answer to a roll call (roll_call.h); empty: none. May be null.
   std::function<std::string()> on_roll_call;
   // A process with an unknown ID tried to connect as a member of this cluster, and was refused (introductions.h). May be

@@ -24,7 +24,7 @@ inline PeerUrl ToPeerUrl(const Url& url) {
 std::vector<PeerUrl> ParsePeerUrls(const std::vector<std::string>& texts);
 
 // How long to wait for one member's list. The request takes three round trips.
-inline std::chrono::milliseconds PatienceForMemberList(const Settings& settings) {
+inline std::chrono::milliseconds MemberListTimeout(const Settings& settings) {
   return std::max(std::chrono::milliseconds(500), settings.election_timeout / 2);
 }
 

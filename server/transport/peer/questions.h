@@ -15,9 +15,9 @@
 #include "server/base/runtime/loop.h"
 #include "server/transport/messages/join_request.h"
 #include "server/transport/peer/hello.h"
+#include "server/transport/peer/history_summary.h"
 #include "server/transport/peer/join_token.h"
 #include "server/transport/peer/roll_call.h"
-#include "server/transport/peer/testimony.h"
 
 namespace regent::server {
 
@@ -25,7 +25,7 @@ class Questions {
  public:
   using MembersDone = absl::AnyInvocable<void(absl::StatusOr<ClusterMembers>)>;
   using RollDone = absl::AnyInvocable<void(absl::StatusOr<RollReply>)>;
-  using TestimonyDone = absl::AnyInvocable<void(std::optional<HeardTestimony>)>;
+  using HistorySummaryDone = absl::AnyInvocable<void(std::optional<HeardHistorySummary>)>;
 
   virtual ~Questions() = default;
 
@@ -36,10 +36,10 @@ class Questions {
   // The new node's side of joining: asks a member to admit this node, like JoinCluster (join_cluster.h).
   virtual void AskToJoin(JoinTarget target, JoinRequest request, std::chrono::milliseconds timeout, Loop& loop,
                          JoinDone done) = 0;
-  // Asks what `node` knows of the cluster's history, to detect a split brain, like AskForTestimony (testimony.h).
+  // Asks what `node` knows of the cluster's history, to detect a split brain, like AskForHistorySummary (history_summary.h).
   // `node` and `timeout_each` are used as in AskForMembers. `done` gets nullopt if there is no answer.
-  virtual void AskForHistory(api::Member node, Testimony question, std::chrono::milliseconds timeout_each, Loop& loop,
-                             TestimonyDone done) = 0;
+  virtual void AskForHistory(api::Member node, HistorySummary question, std::chrono::milliseconds timeout_each,
+                             Loop& loop, HistorySummaryDone done) = 0;
   // Asks the machine at the target's address whether it has a cluster, like ExchangeRollCall (roll_call.h).
   virtual void AskForRoll(JoinTarget target, std::chrono::milliseconds timeout, Loop& loop, RollDone done) = 0;
 

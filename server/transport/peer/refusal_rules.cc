@@ -7,7 +7,7 @@
 
 namespace regent::server {
 
-std::optional<Refusal> JudgeHello(const OwnFacts& own, const KnownSender& sender, const Hello& hello) {
+std::optional<Refusal> EvaluateHello(const OwnFacts& own, const KnownSender& sender, const Hello& hello) {
   if (hello.cluster_id != own.cluster_id) {
     return Refusal{RefusalReason::kCluster, "this member belongs to cluster " + Hexadecimal(own.cluster_id) +
                                                 ", not to " + Hexadecimal(hello.cluster_id)};

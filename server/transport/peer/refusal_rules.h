@@ -34,7 +34,7 @@ struct KnownSender {
 
 // Returns the refusal to send. nullopt: the sender may connect, provided that it also passes the checks for a lost or
 // cloned data directory (incarnations.h, copies.h).
-std::optional<Refusal> JudgeHello(const OwnFacts& own, const KnownSender& sender, const Hello& hello);
+std::optional<Refusal> EvaluateHello(const OwnFacts& own, const KnownSender& sender, const Hello& hello);
 
 // A process gives up after peers have refused it as a clone for this long. It must not give up at once, because a
 // member that restarts looks like a clone until the others notice that its former process has ended.

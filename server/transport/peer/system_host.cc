@@ -48,10 +48,10 @@ class SocketQuestions final : public Questions {
     Ask([=, this] { return JoinCluster(target, tls_.value_or(TlsOptions()), request, timeout, offer_); }, NoThread(),
         loop, std::move(done));
   }
-  void AskForHistory(api::Member node, Testimony question, std::chrono::milliseconds timeout_each, Loop& loop,
-                     TestimonyDone done) override {
-    Ask([=, this] { return AskForTestimony(node, question, tls_.value_or(TlsOptions()), timeout_each); }, std::nullopt,
-        loop, std::move(done));
+  void AskForHistory(api::Member node, HistorySummary question, std::chrono::milliseconds timeout_each, Loop& loop,
+                     HistorySummaryDone done) override {
+    Ask([=, this] { return AskForHistorySummary(node, question, tls_.value_or(TlsOptions()), timeout_each); },
+        std::nullopt, loop, std::move(done));
   }
   void AskForRoll(JoinTarget target, std::chrono::milliseconds timeout, Loop& loop, RollDone done) override {
     Ask([=, this] { return ExchangeRollCall(target, tls_.value_or(TlsOptions()), timeout); }, NoThread(), loop,

@@ -1,4 +1,4 @@
-regent_test(testimony_tests SOURCES peer/testimony_test.cc DEPS regent_healing regent_peer)
+regent_test(history_summary_tests SOURCES peer/history_summary_test.cc DEPS regent_healing regent_peer)
 regent_test(http_tests
   SOURCES http/http_receiver_test.cc json/json_input_test.cc json/json_scan_test.cc front/request_stats_test.cc front/rpc_http_test.cc
           front/rpc_listener_test.cc front/tls_listener_test.cc http/web_socket_test.cc

@@ -20,16 +20,16 @@ TEST(RefusalRules, MembersOfDifferentOriginsRefuseEachOtherAndNeitherEnds) {
                                                             {.standing = {.continued_without = raft::LogEnd{}}},
                                                             {.key = KeyMatch::kOtherKey}}) {
     for (const uint64_t origin : {0, 9}) {
-      EXPECT_EQ(JudgeHello(kRestoredMember, sender, HelloOfSecond(origin)).value().reason, RefusalReason::kOrigin);
+      EXPECT_EQ(EvaluateHello(kRestoredMember, sender, HelloOfSecond(origin)).value().reason, RefusalReason::kOrigin);
     }
   }
-  EXPECT_FALSE(JudgeHello(kRestoredMember, {}, HelloOfSecond(5)).has_value());
+  EXPECT_FALSE(EvaluateHello(kRestoredMember, {}, HelloOfSecond(5)).has_value());
   EXPECT_EQ(OnRefusal({}, {}, RefusalReason::kOrigin), Reaction::kIgnore);
 }
 
 TEST(RefusalRules, ARemovedMemberIsToldSoAlthoughItsKeyIsGone) {
   const KnownSender sender{.standing = {.removed = true}, .key = KeyMatch::kUnknownMember};
-  EXPECT_EQ(JudgeHello(kRestoredMember, sender, HelloOfSecond(5)).value().reason, RefusalReason::kRemoved);
+  EXPECT_EQ(EvaluateHello(kRestoredMember, sender, HelloOfSecond(5)).value().reason, RefusalReason::kRemoved);
 }
 
 TEST(RefusalRules, ARemovedMemberLeavesUnlessItHasALeader) {
@@ -48,7 +48,9 @@ TEST(RefusalRules, AMemberWithASuccessorIsRefusedBeforeAndAfterItsRemoval) {
   MemberKeys keys;
   const api::Member successor{.id = 3, .key = "k", .replaces = 2};
   const auto refusal = [&](bool removed) {
-    return JudgeHello(kRestoredMember, {{.removed = removed}, keys.Compare({2}, "k")}, HelloOfSecond(5)).value().reason;
+    return EvaluateHello(kRestoredMember, {{.removed = removed}, keys.Compare({2}, "k")}, HelloOfSecond(5))
+        .value()
+        .reason;
   };
   keys.SetMembers({{.id = 2, .key = "k"}, successor});
   EXPECT_EQ(refusal(false), RefusalReason::kReplaced);

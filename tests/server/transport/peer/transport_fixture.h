@@ -57,7 +57,7 @@ class Member {
     events.judge = [this, admit, check_format](const server::Hello& hello, server::KeyMatch key) {
       server::KnownSender sender{.key = key};
       if (check_format) sender.standing.format = check_format(hello.from, hello.command_format);
-      const std::optional<server::Refusal> refusal = server::JudgeHello(own_, sender, hello);
+      const std::optional<server::Refusal> refusal = server::EvaluateHello(own_, sender, hello);
       return refusal.has_value() || !admit ? refusal : admit(hello);
     };
     events.check_format = std::move(check_format);
@@ -87,7 +87,7 @@ class Member {
                   ++refusals_;
                 },
             .judge = [this](const server::Hello& hello,
-                            server::KeyMatch key) { return server::JudgeHello(own_, {.key = key}, hello); },
+                            server::KeyMatch key) { return server::EvaluateHello(own_, {.key = key}, hello); },
             .members =
                 [] {
                   return std::vector<api::Member>{

@@ -162,7 +162,7 @@ TEST(TransportTest, ALostMemberIsToldSoEvenIfItLooksForAnotherMember) {
   events.judge = [](const Hello& hello, server::KeyMatch) {
     const server::PeerStanding standing{.continued_without = raft::LogEnd{},
                                         .format = absl::FailedPreconditionError("too old")};
-    return server::JudgeHello({.cluster_id = hello.cluster_id, .id = {1}}, {.standing = standing}, hello);
+    return server::EvaluateHello({.cluster_id = hello.cluster_id, .id = {1}}, {.standing = standing}, hello);
   };
   a.transport().Start(std::move(events));
   lost.Start();
