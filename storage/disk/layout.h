@@ -14,7 +14,7 @@
 //   <data-dir>/member/forwarded          clients may have seen more than the log has (server/app/clients_ahead.h)
 //   <data-dir>/member/damage             the damage that an earlier process found (server/startup/start/repair.h)
 //   <data-dir>/member/archive/           backup objects that wait for their upload (server/features/archive/spool.h)
-//   <data-dir>/member/backup-disk        identifies the disk of --backup-dir (server/features/backup/backup_disk.h)
+//   <data-dir>/member/backup-disk        identifies the disk of --backup-dir (server/features/backup/directory_backups.cc)
 //   <data-dir>/member-<id>/              data of a member that will never run again; <wal-dir> has one, too
 //   <data-dir>/mode                      whether the node runs with --self-healing (stored_mode.h)
 //   <data-dir>/membership-1, -2          two copies of the member file, with which a node rejoins after losing its data

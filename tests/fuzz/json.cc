@@ -16,8 +16,8 @@
 
 #include "api/service/decode.h"
 #include "server/transport/json/json_gateway.h"
+#include "server/transport/json/json_input.h"
 #include "server/transport/json/json_scan.h"
-#include "server/transport/json/json_splitter.h"
 
 namespace regent::server {
 namespace {

@@ -7,19 +7,50 @@
 
 #include <glog/logging.h>
 
+#include <deque>
 #include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "absl/status/statusor.h"
 #include "server/base/runtime/log_file.h"
 #include "server/base/runtime/log_line.h"
 #include "server/base/runtime/log_output.h"
-#include "server/base/runtime/recent_lines.h"
+#include "server/base/runtime/mutex.h"
 
 namespace regent::server {
+
+// Keeps the newest lines of the server's log in memory, so that `regent report` can put them into a bug report wherever
+// the log is written. When the lines exceed `bytes_max`, the oldest are dropped. Threads: any.
+class RecentLines {
+ public:
+  explicit RecentLines(size_t bytes_max) : bytes_max_(bytes_max) {}
+
+  // `line` ends with a newline.
+  void Add(std::string line) {
+    line.shrink_to_fit();
+    const MutexLock lock(mutex_);
+    bytes_ += lines_.emplace_back(std::move(line)).size();
+    for (; bytes_ > bytes_max_; lines_.pop_front()) bytes_ -= lines_.front().size();
+  }
+
+  // Returns the kept lines, oldest first.
+  std::string Text() const {
+    std::string text;
+    const MutexLock lock(mutex_);
+    for (const std::string& line : lines_) text += line;
+    return text;
+  }
+
+ private:
+  const size_t bytes_max_;
+  mutable Mutex mutex_;
+  std::deque<std::string> lines_ ABSL_GUARDED_BY(mutex_);
+  size_t bytes_ ABSL_GUARDED_BY(mutex_) = 0;
+};
 
 // Created once by main, before anything is logged, and kept until the process ends.
 class ServerLog final : public google::LogSink {

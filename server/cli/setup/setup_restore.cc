@@ -5,29 +5,40 @@
 #include <chrono>
 #include <filesystem>
 #include <format>
+#include <future>
 #include <iostream>
 #include <memory>
 #include <nlohmann/json.hpp>
+#include <set>
+#include <string>
 #include <system_error>
 #include <utility>
 #include <variant>
+#include <vector>
 
 #include "absl/cleanup/cleanup.h"
+#include "absl/status/status.h"
+#include "api/contract/requests.h"
 #include "api/contract/status_macros.h"
 #include "server/admin/control_socket.h"
+#include "server/admin/describe.h"
 #include "server/base/bucket/site_files.h"
 #include "server/base/config/flags.h"
 #include "server/base/config/healing_defaults.h"
+#include "server/base/net/self_certificate.h"
 #include "server/base/runtime/printable.h"
 #include "server/base/runtime/server_log.h"
 #include "server/cli/archive/archive_start.h"
 #include "server/cli/control_client.h"
-#include "server/cli/setup/former_members.h"
 #include "server/cli/setup/service.h"
 #include "server/startup/restore/archive_target.h"
 #include "server/startup/restore/new_node.h"
 #include "server/startup/restore/restore.h"
 #include "server/startup/restore/restorer.h"
+#include "server/startup/start/survey.h"
+#include "server/transport/peer/fetch_members.h"
+#include "server/transport/peer/history_summary.h"
+#include "server/transport/peer/peer_urls.h"
 #include "storage/cluster/archived_settings.h"
 #include "storage/disk/checked_file.h"
 #include "storage/disk/hex.h"
@@ -36,6 +47,59 @@
 
 namespace regent::server {
 namespace {
+
+// ---- former members -------------------------------------------------------------------------------------------------
+
+// Finds the nodes of a cluster that still run, before `regent init --restore` replaces that cluster. Such nodes would
+// replace their missing members, and continue beside the restored cluster as a split brain.
+
+constexpr std::chrono::seconds kFormerNodeTimeout{5};
+
+// Returns the node's name and address, or an empty string if it does not run.
+std::string DescribeIfRunning(const api::Member& node, const Surveyed& own, const TlsOptions& tls) {
+  const MemberFile file = own.member_file.value_or(std::nullopt).value_or(MemberFile());
+  const storage::NodeFacts self = own.owner.value_or(storage::NodeFacts{.identity = {.node_id = file.node_id}});
+  for (const std::string& text : node.peer_urls) {
+    const std::vector<PeerUrl> url = ParsePeerUrls({text});
+    if (url.empty()) continue;
+    const auto shown = [&url](const std::string& name) { return Printable(name + " (" + url[0].address.host + ")"); };
+    // The members of a static cluster without TLS answer only a request for their list.
+    if (!url[0].secure && node.name != self.name && FetchMembers(url, std::nullopt, kFormerNodeTimeout).ok())
+      return shown(node.name);
+    const auto heard = AskForHistorySummary({.peer_urls = {text}, .key = node.key}, {}, tls, kFormerNodeTimeout);
+    if (!heard.has_value() || heard->summary.node_id == self.identity.node_id) continue;
+    if (heard->has_known_key || heard->summary.name == node.name) return shown(heard->summary.name);
+  }
+  return "";
+}
+
+// Asks all `nodes` on their peer ports, in parallel and for a few seconds. A node counts if it answers with its name or its
+// key. The node of this machine, which `own` describes, does not count. FailedPrecondition names those that run, and the
+// command that stops them. The function creates its key in the directory `scratch`.
+absl::Status RefuseRunningNodes(const std::vector<api::Member>& nodes, const Surveyed& own,
+                                const std::string& scratch) {
+  if (nodes.empty()) return absl::OkStatus();
+  REGENT_RETURN_IF_ERROR(EnsureSelfCertificate(scratch, {"localhost"}, /*years=*/1));
+  const TlsOptions tls{.certificate_file = SelfCertificatePath(scratch),
+                       .key_file = SelfKeyPath(scratch),
+                       .hosts = PinnedKeys{},
+                       .callers = PinnedKeys{}};
+  std::vector<std::future<std::string>> answers;
+  answers.reserve(nodes.size());
+  for (const api::Member& node : nodes)
+    answers.push_back(std::async(std::launch::async, [&] { return DescribeIfRunning(node, own, tls); }));
+  std::set<std::string> running;
+  for (std::future<std::string>& answer : answers) running.insert(answer.get());
+  running.erase("");
+  if (running.empty()) return absl::OkStatus();
+  return absl::FailedPreconditionError(std::format(
+      "the former cluster still runs on {}, and would continue as a second cluster. Run this command there, and on all "
+      "other machines of that cluster, and then repeat the restore:\n  systemctl disable --now regent\nTo practise "
+      "beside the running cluster instead, add --rehearsal on a machine outside it. Nothing was changed.",
+      ListText({running.begin(), running.end()}, "and")));
+}
+
+// ---- setup restore --------------------------------------------------------------------------------------------------
 
 constexpr auto kRestoreSwitches =
     std::to_array<std::string_view>({"keep-revisions", "skip-hash-check", "allow-incomplete"});

@@ -34,7 +34,7 @@ class DirectoryBackups final : public BackupControl {
     std::string directory;  // must exist; if it does not, its disk may not be mounted
     BackupSource source;
     std::string links;          // a folder for the hard links, on the disk of the store. It is deleted afterwards
-    std::string member_folder;  // <data-dir>/member, where backup_disk.h remembers the disk of `directory`
+    std::string member_folder;  // <data-dir>/member, where the member remembers the disk of `directory`
     Duration interval{0};       // 0: only on request
     uint64_t keep = 24;         // 0: all
     uint64_t bytes_per_second = kBackupBytesPerSecond;

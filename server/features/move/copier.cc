@@ -1,5 +1,7 @@
 // The copier of move_lead.h.
 #include <algorithm>
+#include <cstdlib>
+#include <optional>
 
 #include "absl/strings/str_cat.h"
 #include "api/contract/errors.h"
@@ -7,9 +9,9 @@
 #include "api/contract/status_macros.h"
 #include "glog/logging.h"
 #include "server/admin/describe.h"
-#include "server/features/move/catch_up.h"
 #include "server/features/move/full_copy.h"
 #include "server/features/move/kine_keys.h"
+#include "server/features/move/move_job.h"
 #include "server/features/move/move_lead.h"
 #include "server/features/move/move_routes.h"
 #include "server/features/move/source_version.h"
@@ -17,6 +19,56 @@
 
 namespace regent::server {
 namespace {
+
+// ---- catch up -------------------------------------------------------------------------------------------------------
+
+// During a live move (an online migration from a running etcd), the leader copies etcd's changes through a watch. After
+// an interruption, the leader has a backlog of missed revisions. This part chooses the way to fetch that backlog with
+// bounded cost on both sides.
+//
+// etcd sends a backlog in responses of up to 1,000 revisions, and each response is held in memory as a whole. etcd can
+// split the responses into fragments instead, but the time for that grows with the square of the number of events. For
+// example, a delete of 50,000 keys takes 15 s. A snapshot of the whole database can then be cheaper.
+
+// kWatch: a plain watch, for a backlog of at most four revisions. kFragments: a watch with fragmented responses.
+// kSnapshot: a copy from a snapshot (full_copy.h).
+enum class CatchUp : uint8_t { kWatch, kFragments, kSnapshot };
+
+// Rough seconds of etcd's time, for the smallest events.
+bool IsSnapshotCheaper(int64_t events, int64_t store_bytes) {
+  constexpr double kEventsOfFragment = 40'000, kSecondsOfPair = 6e-9, kSnapshotBytesPerSecond = 1e8,
+                   kSecondsOfSnapshot = 2;
+  const auto count = static_cast<double>(std::max<int64_t>(events, 0));
+  return count * std::min(count, kEventsOfFragment) * kSecondsOfPair >
+         kSecondsOfSnapshot + static_cast<double>(store_bytes) / kSnapshotBytesPerSecond;
+}
+
+// Chooses the way to fetch the revisions from `from` to `newest`, which is etcd's current revision. Blocks while it
+// estimates the number of events, by counting the keys on etcd's `member` at several revisions. Fails if `member` does
+// not answer.
+// etcd does not count events. But if the number of keys has changed by far more than the revision, some revisions are large.
+absl::StatusOr<CatchUp> ChooseCatchUp(MoveJob& job, const SourceMember& member, int64_t from, int64_t newest) {
+  constexpr int64_t kRevisionsOfSmallBacklog = 4;
+  constexpr int64_t kRevisionsOfResponse = 1000;
+  constexpr int64_t kCountsMax = 8;
+  constexpr Duration kCountTimeout = std::chrono::seconds(30);
+  if (newest - from < kRevisionsOfSmallBacklog) return CatchUp::kWatch;
+  const int64_t step = std::max(kRevisionsOfResponse, (newest - from) / kCountsMax + 1);
+  const std::string all(1, '\0');
+  std::optional<std::pair<int64_t, int64_t>> before;  // a revision, and its keys
+  for (int64_t at = std::max<int64_t>(from - 1, 1);; at = std::min(at + step, newest)) {
+    const absl::StatusOr<api::RangeResult> keys = job.Ask(
+        member, RangeOnSource({.key = all, .range_end = all, .revision = {at}, .count_only = true}), kCountTimeout);
+    if (absl::IsOutOfRange(keys.status())) return CatchUp::kFragments;  // the watch will tell whether it is compacted
+    if (!keys.ok()) return keys.status();
+    const int64_t events = before.has_value() ? std::abs(keys->count - before->second) - (at - before->first) : 0;
+    if (IsSnapshotCheaper(events, job.context().store.view()->logical_size())) return CatchUp::kSnapshot;
+    if (at == newest) return CatchUp::kFragments;
+    before = {at, keys->count};
+  }
+}
+
+// ---- copier ---------------------------------------------------------------------------------------------------------
 
 using storage::MovePhase;
 

@@ -66,7 +66,7 @@ class MovingBackend final : public api::Backend {
   // Reports the source's version until the move is finished, because kube-apiserver chooses its features by the
   // version.
   void Status(api::Done<api::StatusResult> done) override;
-  // The snapshot first waits until the store has caught up with the source (current_snapshot.h).
+  // The snapshot first waits until the store has caught up with the source.
   std::unique_ptr<api::SnapshotStream> OpenSnapshot() override;
 
   // These calls always go to the node.

@@ -21,7 +21,7 @@
 // of these cases: it is stopping, its disk does not work, self-healing is off, the bucket lacks the check-in of either
 // partner (and so may have lost bids, too), or the member could not lead after a win.
 //
-// A slow bucket delays a race, but never prevents it: the requests have growing timeouts (bucket_line.h), the pauses
+// A slow bucket delays a race, but never prevents it: the requests have growing timeouts (bucket_trial.h), the pauses
 // follow the bucket's speed, and a race interrupts a routine check-in. Meanwhile, NodeOptions::on_takeover keeps the
 // archive off the uplink.
 //

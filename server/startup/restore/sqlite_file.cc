@@ -1,19 +1,91 @@
 #include "server/startup/restore/sqlite_file.h"
 
+#include <endian.h>
 #include <fcntl.h>
 #include <sqlite3.h>
 #include <unistd.h>
 
+#include <cstdint>
+#include <cstring>
+#include <memory>
+#include <string>
+#include <string_view>
 #include <system_error>
 
+#include "absl/status/statusor.h"
 #include "absl/strings/str_replace.h"
 #include "api/contract/limits.h"
 #include "api/contract/status_macros.h"
 #include "server/startup/restore/container.h"
-#include "server/startup/restore/sqlite_log.h"
+#include "storage/disk/posix_files.h"
 
 namespace regent::server {
 namespace {
+
+// ---- SQLite log -----------------------------------------------------------------------------------------------------
+
+// Detects damage in the write-ahead log of a SQLite database. SQLite treats the first invalid frame as the end of the
+// log and reports no error, so a restore from such a database would silently lose the later commits.
+
+constexpr size_t kPairBytes = 8;
+constexpr size_t kHeaderSaltsAt = 16, kHeaderChecksumsAt = 24, kWalHeaderBytes = 32;
+constexpr size_t kFrameCommitAt = 4, kFrameSaltsAt = 8, kFrameChecksumsAt = 16, kFramePageAt = 24;
+
+uint32_t WalNumber(std::string_view bytes, size_t at, bool is_big_endian = true) {
+  uint32_t number = 0;
+  std::memcpy(&number, bytes.data() + at, sizeof number);
+  return is_big_endian ? be32toh(number) : le32toh(number);
+}
+
+// It runs through the header and all frames.
+struct WalChecksum {
+  bool is_big_endian = false;
+  uint32_t first = 0, second = 0;
+
+  void Add(std::string_view bytes) {
+    for (size_t at = 0; at + kPairBytes <= bytes.size(); at += kPairBytes) {
+      first += WalNumber(bytes, at, is_big_endian) + second;
+      second += WalNumber(bytes, at + 4, is_big_endian) + first;
+    }
+  }
+  bool IsAt(std::string_view bytes, size_t at) const {
+    return WalNumber(bytes, at) == first && WalNumber(bytes, at + 4) == second;
+  }
+};
+
+absl::StatusOr<bool> ReachesAllCommits(storage::File& file, size_t page_bytes, std::string_view salts,
+                                       WalChecksum checksum) {
+  std::string buffer(kFramePageAt + page_bytes, '\0');
+  const std::string_view frame = buffer;
+  bool has_ended = false;  // for SQLite
+  for (uint64_t offset = kWalHeaderBytes;; offset += frame.size()) {
+    REGENT_ASSIGN_OR_RETURN(const size_t size, file.ReadAt(offset, buffer.data(), buffer.size()));
+    if (size < frame.size()) return size == 0;
+    checksum.Add(frame.substr(0, kFrameSaltsAt));
+    checksum.Add(frame.substr(kFramePageAt));
+    const bool has_salts = frame.substr(kFrameSaltsAt, kPairBytes) == salts;
+    const bool has_checksum = checksum.IsAt(frame, kFrameChecksumsAt);
+    has_ended = has_ended || !has_salts || !has_checksum;
+    if (has_ended && (has_salts || has_checksum) && WalNumber(frame, kFrameCommitAt) != 0) return false;
+  }
+}
+
+// Returns false if the log at `path` is truncated, or has a commit that SQLite would not reach. Leftover frames from an
+// earlier use of the file, and the frames of an uncommitted transaction, are not damage. `page_bytes` is the database's
+// page size. REQUIRES: no program writes the log.
+absl::StatusOr<bool> IsWholeSqliteLog(const std::string& path, size_t page_bytes) {
+  REGENT_ASSIGN_OR_RETURN(const std::unique_ptr<storage::File> file,
+                          storage::ReadOnlyPosixFiles().Open(path, storage::OpenMode::kExisting));
+  std::string header(kWalHeaderBytes, '\0');
+  REGENT_ASSIGN_OR_RETURN(const size_t size, file->ReadAt(0, header.data(), header.size()));
+  if (size < header.size()) return size == 0;
+  WalChecksum checksum{.is_big_endian = WalNumber(header, 0) % 2 == 1};
+  checksum.Add(header.substr(0, kHeaderChecksumsAt));
+  if (!header.starts_with("\x37\x7f\x06") || !checksum.IsAt(header, kHeaderChecksumsAt)) return false;
+  return ReachesAllCommits(*file, page_bytes, header.substr(kHeaderSaltsAt, kPairBytes), checksum);
+}
+
+// ---- SQLite file ----------------------------------------------------------------------------------------------------
 
 constexpr size_t kSqliteHeaderBytes = 100;
 constexpr size_t kJournalModeAt = 18;  // 2: with a write-ahead log

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <ostream>
 #include <string>
 #include <string_view>
 #include <type_traits>
@@ -16,10 +17,30 @@
 #include "api/service/wrapped_call.h"
 #include "server/base/runtime/clock.h"
 #include "server/base/runtime/json_log.h"
-#include "server/transport/front/trace_id.h"
 
 namespace regent::server {
 namespace {
+
+// ---- trace ID -------------------------------------------------------------------------------------------------------
+
+// Adds the ID of a client's distributed trace to a log line, so that an operator can match the line with the trace:
+//
+//   LOG(WARNING) << "..." << TraceId{traceparent};
+
+// Prints as the log field "trace id", or as nothing if the header contains no well-formed ID.
+struct TraceId {
+  std::string_view traceparent;  // the header of W3C Trace Context: VERSION-TRACE-PARENT-FLAGS, in hexadecimal
+};
+
+inline std::ostream& operator<<(std::ostream& line, TraceId trace) {
+  constexpr size_t kBegin = 3, kDigits = 32;
+  const std::string_view header = trace.traceparent;
+  const bool has_id =
+      header.find('-') == kBegin - 1 && header.find_first_not_of("0123456789abcdef", kBegin) == kBegin + kDigits;
+  return has_id ? line << Field("trace id", header.substr(kBegin, kDigits)) : line;
+}
+
+// ---- request stats --------------------------------------------------------------------------------------------------
 
 constexpr size_t kKeptRequestBytesMax = 4 * 1024;
 constexpr size_t kShownOpsMax =

@@ -1,5 +1,5 @@
 // Followers notice a silent leader early on a quiet network, and as late as the election timeout on a noisy one.
-#include "server/core/replica/leader_silence.h"
+#include "server/core/replica/leader_watch.h"
 
 #include <gtest/gtest.h>
 

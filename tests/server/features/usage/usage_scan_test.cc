@@ -1,5 +1,5 @@
 // What a scan counts, how it groups and prints it, and its bounds.
-#include "server/features/usage/usage_scan.h"
+#include "server/features/usage/usage_scanner.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
