@@ -39,7 +39,7 @@ void HandleHistorySummary(std::string_view payload) {
       server::DecodeKnownHistory(server::EncodeKnownHistory(history)) != history)
     std::abort();
   const auto summary = server::DecodeHistorySummary(payload);
-  if (!history_summary.has_value()) return;
+  if (!summary.has_value()) return;
   const std::string again = server::EncodeHistorySummary(*summary);
   if (server::DecodeHistorySummary(std::string_view(again).substr(server::kFrameHeaderBytes + 1)) != summary)
     std::abort();

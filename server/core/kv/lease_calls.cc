@@ -25,6 +25,7 @@ LeaseAnswer::Outcome OutcomeOf(const absl::Status& status) {
 
 LeaseCalls::LeaseCalls(Replica& replica, Proposer& proposer)
     : replica_(replica),
+      proposer_(proposer),
       keeper_(replica.seams.raft_loop, replica.seams.metrics,
               {.election_timeout = replica.options.election_timeout, .revokes_max = replica.options.lease_revokes_max},
               replica.options.mutants,

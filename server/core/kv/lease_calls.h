@@ -74,6 +74,7 @@ class LeaseCalls {
   MonotonicTime Deadline() const { return replica_.Bounded(MonotonicTime::max()); }
 
   Replica& replica_;
+  Proposer& proposer_;
   LeaseKeeper keeper_;
   PendingRevocations revocations_;
   LeaderQuestions questions_;

@@ -22,9 +22,8 @@ std::string EncodeHistorySummary(const HistorySummary& summary) {
   std::string frame = BeginFrame(FrameKind::kHistorySummary);
   for (const uint64_t number : {summary.cluster_id, summary.origin, summary.node_id}) api::AppendVarint(frame, number);
   storage::AppendText(frame, std::string_view(summary.name).substr(0, kJoinNameBytesMax));
-  api::AppendVarint(frame, (summary.is_spare ? kSpeakerIsSpare : 0) |
-                               (history_summary.has_leader ? kSpeakerHasLeader : 0) |
-                               (history_summary.has_stopped ? kSpeakerHasStopped : 0) |
+  api::AppendVarint(frame, (summary.is_spare ? kSpeakerIsSpare : 0) | (summary.has_leader ? kSpeakerHasLeader : 0) |
+                               (summary.has_stopped ? kSpeakerHasStopped : 0) |
                                (summary.continued_without.has_value() ? kContinuedWithoutAsker : 0) |
                                (summary.log_end.has_value() ? kHasLogEnd : 0));
   AppendEpoch(frame, summary.epoch);
@@ -51,8 +50,8 @@ std::optional<HistorySummary> DecodeHistorySummary(std::string_view payload) {
                          .name = std::string(reader.Text().substr(0, kJoinNameBytesMax))};
   const uint64_t flags = reader.Varint();
   summary.is_spare = (flags & kSpeakerIsSpare) != 0;
-  history_summary.has_leader = (flags & kSpeakerHasLeader) != 0;
-  history_summary.has_stopped = (flags & kSpeakerHasStopped) != 0;
+  summary.has_leader = (flags & kSpeakerHasLeader) != 0;
+  summary.has_stopped = (flags & kSpeakerHasStopped) != 0;
   summary.epoch = ReadEpoch(reader);
   if ((flags & kContinuedWithoutAsker) != 0) summary.continued_without = ReadLogEnd(reader);
   const uint64_t count = reader.Varint();
