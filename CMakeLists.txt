@@ -87,7 +87,8 @@ if(REGENT_SANITIZE)
   endif()
 endif()
 
-# A library consists of one or more folders of a layer. tests/tidy checks the includes against the layers of docs/architecture.md.
+# A library consists of one or more folders of a layer. Each library costs several seconds for the templates that all of them use, so
+# small folders share one. tests/tidy checks the includes against the layers of docs/architecture.md.
 #
 #   regent_library(name [COLD] [DEPS target...] [SOURCES file... | FOLDERS folder... EXCLUDE file...])
 #                                    builds a static library, from all .cc files of FOLDERS (default: this one) or SOURCES.

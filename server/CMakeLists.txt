@@ -13,7 +13,7 @@ function(regent_program name)
   add_executable(${name} ${ARGN})
   # The linker keeps the first copy of each inline function, which must be an optimised one.
   get_property(hot_libraries GLOBAL PROPERTY REGENT_HOT_LIBRARIES)
-  target_link_libraries(${name} PUBLIC ${hot_libraries} regent_cli regent_external_acl)
+  target_link_libraries(${name} PUBLIC ${hot_libraries} regent_process regent_cli regent_external_acl)
   if(REGENT_SANITIZE)
     return()
   endif()
@@ -26,7 +26,7 @@ function(regent_program name)
   set_target_properties(${name} PROPERTIES SKIP_BUILD_RPATH ON)  # with a search path, a static program crashes at its start
 endfunction()
 
-file(GLOB sources CONFIGURE_DEPENDS main.cc app/process/*.cc)
+set(sources main.cc app/process/store_writer.cc)
 if(NOT REGENT_SANITIZE)
   list(APPEND sources base/linking/allocator.cc base/linking/older_glibc.cc base/linking/rocks_crc32c.cc base/linking/stack_frames.cc)
 endif()

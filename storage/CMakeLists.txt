@@ -10,7 +10,6 @@ set(rocks_sources rocks_check.cc rocks_checked_paths.cc rocks_engine.cc rocks_fi
 list(TRANSFORM rocks_sources PREPEND engine/)
 regent_library(regent_storage FOLDERS engine mvcc cluster state backup EXCLUDE ${rocks_sources}
                DEPS regent_log regent_contract regent_raft absl::status absl::statusor absl::btree absl::flat_hash_map glog::glog)
-add_subdirectory(etcd_file)
-add_subdirectory(archive)
-add_subdirectory(follow)
+regent_library(regent_exchange FOLDERS etcd_file archive follow
+               DEPS regent_storage regent_proto regent_external_sodium regent_external_zstd OpenSSL::Crypto absl::time)
 regent_library(regent_rocks_engine DEPS regent_storage regent_external_rocksdb SOURCES ${rocks_sources})

@@ -12,8 +12,8 @@ foreach(proto IN LISTS proto_files)
 endforeach()
 add_library(regent_proto STATIC ${generated})
 target_link_libraries(regent_proto PUBLIC protobuf::libprotobuf)
-# Generated files define two equal names. In groups, each file gets its own.
-set_target_properties(regent_proto PROPERTIES UNITY_BUILD_BATCH_SIZE 7 UNITY_BUILD_UNIQUE_ID REGENT_PROTO_FILE UNITY_BUILD_CODE_BEFORE_INCLUDE [[
+# Generated files define two equal names. In a group, each file gets its own.
+set_target_properties(regent_proto PROPERTIES UNITY_BUILD_UNIQUE_ID REGENT_PROTO_FILE UNITY_BUILD_CODE_BEFORE_INCLUDE [[
 #define REGENT_JOIN_NAMES(name, file) name##file
 #define REGENT_OWN_NAME(name, file) REGENT_JOIN_NAMES(name, file)
 #define schemas REGENT_OWN_NAME(schemas_, REGENT_PROTO_FILE)

@@ -1,1 +1,1 @@
-regent_library(regent_admin COLD DEPS regent_bucket regent_peer regent_http)
+regent_library(regent_admin COLD DEPS regent_config regent_peer regent_front)

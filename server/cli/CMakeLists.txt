@@ -1,6 +1,6 @@
 regent_library(regent_cli COLD FOLDERS . archive demo inspect setup
-               DEPS regent_runtime regent_config regent_net regent_peer regent_admin regent_storage regent_rocks_engine regent_message_json regent_request_messages
-               regent_restore regent_start regent_backup regent_undo regent_usage regent_fleet regent_external_archive absl::strings absl::time)
+               DEPS regent_runtime regent_config regent_peer regent_admin regent_storage regent_rocks_engine regent_message_json regent_request_messages
+               regent_restore regent_start regent_cold_features regent_hot_features regent_external_archive absl::strings absl::time)
 
 # The unit for systemd is a part of the program: see setup/unit_text.h.
 set(REGENT_UNIT_FILE ${CMAKE_SOURCE_DIR}/deploy/systemd/regent.service)

@@ -1,2 +1,1 @@
-regent_library(regent_placement FOLDERS placement DEPS regent_messages)
-regent_library(regent_healing FOLDERS health history repair controller witness DEPS regent_placement regent_core regent_bucket OpenSSL::Crypto)
+regent_library(regent_healing FOLDERS placement health history repair controller witness DEPS regent_core regent_config OpenSSL::Crypto)

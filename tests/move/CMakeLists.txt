@@ -2,4 +2,4 @@ add_executable(source_model source_model_main.cc)
 target_link_libraries(source_model PRIVATE regent_flags)
 
 add_executable(copy_snapshots copy_snapshots_main.cc)
-target_link_libraries(copy_snapshots PRIVATE regent_flags regent_follow regent_memory_engine)
+target_link_libraries(copy_snapshots PRIVATE regent_flags regent_exchange regent_memory_engine)

@@ -18,7 +18,7 @@ regent_test(life_tests SOURCES program_test.cc endings_test.cc feature_test.cc f
 # Sites with an archive or a witness.
 add_library(regent_archived_site STATIC blocking_loop.cc simulated_bucket.cc archive_load.cc archive_checker.cc site_archive.cc
                                         archive_faults.cc archive_run.cc site_run.cc site_witness.cc pair_run.cc undo_operator.cc)
-target_link_libraries(regent_archived_site PUBLIC regent_flags regent_site regent_undo)
+target_link_libraries(regent_archived_site PUBLIC regent_flags regent_site regent_cold_features)
 # Sites that move from etcd or kine.
 add_library(regent_moving_site STATIC simulated_etcd.cc forgotten_users.cc kine_clients.cc move_clients.cc move_run.cc cluster_modes.cc)
 target_link_libraries(regent_moving_site PUBLIC regent_flags regent_archived_site regent_service)

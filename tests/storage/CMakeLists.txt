@@ -10,9 +10,9 @@ regent_test(store_tests
           store_rows_of_archive_test.cc store_rows_of_move_test.cc
   DEPS regent_storage regent_memory_engine)
 regent_test(etcd_file_tests SOURCES etcd_file_test.cc store_fixture.cc
-  DEPS regent_etcd_file regent_storage regent_memory_engine regent_test_support)
+  DEPS regent_exchange regent_storage regent_memory_engine regent_test_support)
 regent_test(backup_tests SOURCES backup_test.cc store_fixture.cc DEPS regent_storage regent_memory_engine regent_test_support)
-regent_test(follow_tests SOURCES source_revisions_test.cc DEPS regent_follow regent_memory_engine)
+regent_test(follow_tests SOURCES source_revisions_test.cc DEPS regent_exchange regent_memory_engine)
 if(NOT REGENT_SANITIZE STREQUAL thread)  # that sanitizer cannot see the locks of Debian's RocksDB
   target_link_libraries(store_tests PRIVATE regent_rocks_engine)
   target_compile_definitions(store_tests PRIVATE REGENT_STORE_ROCKSDB)

@@ -107,7 +107,7 @@ Profiles ProfilesOfCsv(const std::vector<std::string>& lines, char separator) {
   return profiles;
 }
 
-bool IsVariableName(std::string_view text) {
+bool IsUpperCaseName(std::string_view text) {
   return !text.empty() && text.find_first_not_of("ABCDEFGHIJKLMNOPQRSTUVWXYZ_0123456789") == std::string_view::npos;
 }
 
@@ -115,7 +115,7 @@ bool IsVariableName(std::string_view text) {
 std::string ProblemOfValue(std::string_view line, const std::string& value) {
   const size_t separator = line.find_first_of("=:");
   const std::string_view written = TrimBlanks(line.substr(separator + 1)), name = line.substr(0, separator);
-  const bool is_shell = line[separator] == '=' && IsVariableName(name.substr(name.rfind(' ') + 1));
+  const bool is_shell = line[separator] == '=' && IsUpperCaseName(name.substr(name.rfind(' ') + 1));
   const std::string_view text = value;
   const bool is_quoted = written.starts_with('\'') || written.starts_with('"');
   if (is_quoted && written.ends_with(written[0]) && text.contains(written[0]))
@@ -124,9 +124,9 @@ std::string ProblemOfValue(std::string_view line, const std::string& value) {
   const bool is_expanded =
       absl::StrContains(value, "${") || absl::StrContains(value, "$(") || text.starts_with('`') ||
       text.starts_with("{{") || absl::StartsWithIgnoreCase(value, "$env:") ||
-      (text.starts_with('$') && IsVariableName(text.substr(1))) ||
+      (text.starts_with('$') && IsUpperCaseName(text.substr(1))) ||
       (is_shell && text.substr(0, text.size() - 1).find('$') != std::string_view::npos) ||
-      (text.starts_with('%') && text.ends_with('%') && IsVariableName(text.substr(1, text.size() - 2)));
+      (text.starts_with('%') && text.ends_with('%') && IsUpperCaseName(text.substr(1, text.size() - 2)));
   if (is_expanded) return "the value refers to a variable or a command: write the result, or put it in single quotes";
   if (!is_quoted && text.find('=', text.find(' ')) != std::string_view::npos)
     return "the line has several assignments: write one in each line";

@@ -16,5 +16,5 @@ regent_test(logging_tests
 regent_test(bucket_tests
   SOURCES bucket/directory_bucket_test.cc bucket/response_parser_test.cc bucket/s3_bucket_test.cc bucket/site_file_test.cc
           bucket/known_addresses_test.cc bucket/retrying_bucket_test.cc
-  DEPS regent_bucket)
-regent_test(bucket_contract_tests SOURCES bucket/bucket_contract_test.cc DEPS regent_bucket)
+  DEPS regent_config)
+regent_test(bucket_contract_tests SOURCES bucket/bucket_contract_test.cc DEPS regent_config)

@@ -6,12 +6,12 @@ regent_test(healing_tests
   DEPS regent_node regent_memory_engine regent_test_support regent_network)
 regent_test(voters_tests
   SOURCES placement/choose_test.cc placement/availability_test.cc placement/placement_test.cc placement/views.cc
-  DEPS regent_placement)
+  DEPS regent_healing)
 regent_test(witness_tests
   SOURCES witness/check_in_test.cc witness/race_test.cc witness/formats_test.cc witness/pair_test.cc witness/partner_watch_test.cc
-  DEPS regent_healing regent_peer regent_bucket)
+  DEPS regent_healing regent_peer regent_config)
 
 # Compares the choice with a slow model of its rules in random views. Planted bugs prove that the comparison works.
 add_executable(voters_model placement/main.cc placement/check.cc placement/model.cc placement/random_view.cc placement/views.cc)
-target_link_libraries(voters_model PRIVATE regent_flags regent_placement)
+target_link_libraries(voters_model PRIVATE regent_flags regent_healing)
 regent_always_optimize(voters_model)

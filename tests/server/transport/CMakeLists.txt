@@ -2,12 +2,12 @@ regent_test(history_summary_tests SOURCES peer/history_summary_test.cc DEPS rege
 regent_test(http_tests
   SOURCES http/http_receiver_test.cc json/json_input_test.cc json/json_scan_test.cc front/request_stats_test.cc front/rpc_http_test.cc
           front/rpc_listener_test.cc front/tls_listener_test.cc http/web_socket_test.cc
-  DEPS regent_http)
+  DEPS regent_front)
 regent_test(h2_tests OPTIMIZED
   SOURCES grpc/byte_queue_test.cc grpc/rpc_h2_headers_test.cc grpc/rpc_h2_test.cc grpc/rpc_h2_flood_test.cc grpc/rpc_h2_turn_test.cc
           grpc/rpc_h2_disk_test.cc grpc/rpc_h2_balance_test.cc
-  DEPS regent_http)
-regent_test(json_gateway_tests SOURCES json/json_gateway_test.cc DEPS regent_json_gateway regent_proto)
+  DEPS regent_front)
+regent_test(json_gateway_tests SOURCES json/json_gateway_test.cc DEPS regent_front regent_proto)
 regent_test(front_tests SOURCES front/front_test.cc DEPS regent_front)
 regent_test(auth_tests SOURCES auth/tokens_test.cc DEPS regent_auth)
 regent_test(rpc_tests SOURCES grpc/rpc_engine_test.cc DEPS regent_grpc_engine)

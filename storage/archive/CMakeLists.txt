@@ -1,1 +1,0 @@
-regent_library(regent_archive_objects DEPS regent_etcd_file regent_storage regent_external_sodium regent_external_zstd absl::time)

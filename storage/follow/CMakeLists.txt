@@ -1,1 +1,0 @@
-regent_library(regent_follow DEPS regent_etcd_file regent_storage)
