@@ -9,7 +9,7 @@ import time
 from pathlib import Path
 
 from regent_test import Failed, processes
-from regent_test.checks import output_of
+from regent_test.checks import output_of, require
 
 ROOT = Path(__file__).resolve().parents[2]
 WORK = ROOT / "out/distro"

@@ -271,7 +271,7 @@ def check_kine_in_use(program, folder):
             added.extend(names)
 
     writer = threading.Thread(target=write)
-    writer.serve()
+    writer.start()
     try:
         for _ in range(5):
             before = len(added)
