@@ -141,6 +141,8 @@ class Host:
             for name in ("memory.limit_in_bytes", "memory.max"):
                 if self.memory_bytes and (group / name).exists():
                     (group / name).write_text(str(self.memory_bytes))
+            for path in group, *group.iterdir():  # the kubelet creates groups below this one
+                os.chown(path, FIRST_USER, FIRST_USER)
         enter = "".join(f"echo $$ >{group}/cgroup.procs; " for group in self.groups) + 'exec "$@"'
         self.nspawn = processes.start(
             ["sh", "-ec", enter, "enter", "unshare", "--mount", "systemd-nspawn", "--boot", f"--directory={self.root}", f"--machine={self.name}",
