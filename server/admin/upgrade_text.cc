@@ -1,5 +1,6 @@
 #include "server/admin/upgrade_text.h"
 
+#include <algorithm>
 #include <format>
 
 #include "server/admin/describe.h"
@@ -61,10 +62,19 @@ std::string RollbackText(const ClusterStatus& status) {
     return can + " until " + TimeText(*upgrade.ends) +
            " (regent set upgrade=hold extends that time, and upgrade=finish ends it)";
   }
-  std::vector<std::string> names;
-  names.reserve(status.format_held_by.size());
-  for (const uint64_t id : status.format_held_by) names.push_back(NameOf(status, id));
-  const std::string runs = ListText(names, "and") + (names.size() == 1 ? " runs" : " run") + " the new version";
+  std::vector<std::string> older, silent, conditions;  // a silent node may have been upgraded already
+  for (const uint64_t id : status.format_held_by) {
+    const MemberStatus* const node = FindId(status, id);
+    std::vector<std::string>& names = node == nullptr || Responds(*node) ? older : silent;
+    // A repaired node is listed twice for a while.
+    if (!std::ranges::contains(names, NameOf(status, id))) names.push_back(NameOf(status, id));
+  }
+  const auto subject = [](const std::vector<std::string>& names, std::string_view verb) {
+    return std::format("{} {}{}", ListText(names, "and"), verb, names.size() == 1 ? "s" : "");
+  };
+  if (!older.empty()) conditions.push_back(subject(older, "run") + " the new version");
+  if (!silent.empty()) conditions.push_back(subject(silent, "respond") + " with the new version");
+  const std::string runs = conditions.empty() ? "all nodes run the new version" : ListText(conditions, "and");
   if (upgrade.choice == storage::UpgradeChoice::Kind::kFinish) return can + " until " + runs;
   return can + ". The rollback period counts down only when " + runs + ", too";
 }

@@ -35,6 +35,13 @@ TEST_F(UpgradeCommands, TheStatusShowsTheVersionsAndTheDate) {
   EXPECT_THAT(StatusPage(DescribeCluster(control_.status)), Not(HasSubstr("to <b>")));
 }
 
+TEST_F(UpgradeCommands, ASilentNodeIsNotSaidToRunTheFormerVersion) {
+  control_.status.upgrade->ends.reset();
+  control_.status.format_held_by = {0x1002, 0x1003};
+  control_.status.members[2].state = MemberState::kUnreachable;
+  EXPECT_THAT(Post("/set?upgrade="), HasSubstr("n2 runs the new version and n3 responds with the new version"));
+}
+
 TEST_F(UpgradeCommands, TheAnswerSaysUntilWhenNodesCanGoBack) {
   UpgradeStatus& upgrade = *control_.status.upgrade;
   upgrade.ends.reset();
