@@ -142,7 +142,13 @@ absl::Status Process::Start() {
 }
 
 absl::Status Process::OpenStorage(int64_t quota_bytes, const ThreadPlan& threads, const BoundAddresses& addresses) {
-  const auto on_damage = [this](const std::string& what) { lifetime_.Prepare(Damaged{Damage::kRead, what}); };
+  const auto on_damage = [this](const std::string& what) {
+    LOG_FIRST_N(ERROR, 1)
+        << "the store is damaged. While healing is on, the next start repairs it from another member; a "
+           "single node needs regent restore with a backup"
+        << Field("error", what);
+    lifetime_.Prepare(Damaged{Damage::kRead, what});
+  };
   WatchAssertions(on_damage);
   StorageParts parts = MakeStorageParts(settings_, quota_bytes, files_, on_damage);
   parts.state_machine.result_bytes_max = response_memory_->response_bytes_max();
