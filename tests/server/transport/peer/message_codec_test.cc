@@ -95,6 +95,16 @@ TEST(NoteCodecTest, AMessageMayHaveUnknownFieldsAndKinds) {
   EXPECT_EQ(DecodeNote("\x18" + field_100).status().code(), absl::StatusCode::kUnimplemented);
 }
 
+TEST(NoteCodecTest, TheLargestOfferFitsButAMessageOfEightMebibytesDoesNot) {
+  const SnapshotOffer offer{.facts = {.configuration = {.configuration = {.voters = {{1}}}}},
+                            .files = {storage::kSnapshotFilesMax, {.name = "1234567890.blob", .bytes = UINT32_MAX}}};
+  EXPECT_TRUE(DecodeNote(Encode(offer, storage::kCommandFormatNewest)).value() == PeerNote(offer));
+  const std::string mebibyte_in_field_100 = "\xa2\x06\x80\x80\x40" + std::string(1 << 20, 'x');
+  std::string bytes = Encode(StopRequest{.number = 5}, storage::kCommandFormatNewest);
+  for (int mebibytes = 1; mebibytes <= 8; ++mebibytes)
+    EXPECT_EQ(DecodeNote(bytes += mebibyte_in_field_100).ok(), mebibytes < 8) << mebibytes;
+}
+
 TEST(NoteCodecTest, ValuesOutOfTheirRangeAreRefusedInBothEncodings) {
   const PeerNote notes[] = {WriteRefused{.sequence = 1, .why = absl::OkStatus()},
                             LeaseQuestion{.kind = static_cast<LeaseQuestion::Kind>(2)},
