@@ -31,7 +31,7 @@ def small_disk(cluster, victim, megabytes):
         subprocess.run(["cp", "-a", f"{victim.data}-before/.", disk], check=True)
         victim.start()
         cluster.await_serving([victim])
-        yield disk + "/ballast"
+        yield f"{disk}/ballast"
         victim.stop(signal.SIGTERM)
 
 

@@ -11,7 +11,7 @@ from pathlib import Path
 from checked_files import read_checked, write_checked
 from heavy_clients import fresh_folder, metric, script, start_with
 from hung_files import hanging
-from regent_test.checks import require, until
+from regent_test.checks import refused, require, until
 from regent_test.clusters import Cluster, form_cluster
 from regent_test.mounts import mounted, tmpfs
 from regent_test.nodes import FAST_FLAGS, Node
@@ -156,7 +156,10 @@ def restore_with_a_separate_log(options):
     with healing_nodes(options, "restore_with_a_separate_log", count=1, has_separate_logs=True) as ([node], _):
         node.stop(signal.SIGTERM)
         node.start()
-        until(lambda: node.client().put("later", "value"), "a put")
+        node.await_serving()
+        applied = (node.data / "member/applied").read_bytes()
+        node.put("later", "value")
+        until(lambda: (node.data / "member/applied").read_bytes() != applied, "the record of the applied entry")
         node.kill()
         data, log = f"{node.data}-harmed", wal_dir_of(node) + "-harmed"
         os.rename(node.data, data)
@@ -166,6 +169,7 @@ def restore_with_a_separate_log(options):
         restore = ("restore", data, f"--wal-dir={wal_dir_of(node)}")
         code, said = node.run(*restore, f"--source-wal-dir={log}-mistyped")
         require(code == 1 and "has no intact log" in said, f"with a wrong path, regent restore exits with {code}: {said}")
+        refused(node.run(*restore), "Acknowledged writes", "--source-wal-dir", "--allow-incomplete")
         node.regent(*restore, f"--source-wal-dir={log}")
         form_cluster([node])
         await_keys(node)

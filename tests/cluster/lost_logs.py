@@ -257,7 +257,7 @@ def single_node_without_log(options):
         member.start("--force-new-cluster")
         check_and_reset()
 
-        shutil.rmtree(data + "/member/wal")
+        shutil.rmtree(data / "member/wal")
         member.start("--force-new-cluster")
         require(member.process.wait(60) == 1, "the flag gives up a log that may be in another --wal-dir")
         with subprocess.Popen([options.binary, "recover", "--yes", f"--data-dir={data}"], stdout=subprocess.DEVNULL) as recover:

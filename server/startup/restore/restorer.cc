@@ -75,8 +75,9 @@ absl::StatusOr<ImportedStore> Restorer::Build(const ImportTarget& target) {
   REGENT_ASSIGN_OR_RETURN(ImportedStore store, archive_.has_value() ? Download(target) : ImportFiles(target));
   REGENT_RETURN_IF_ERROR(RemoveTree(files, target.scratch));
   if (store.is_incomplete && !arguments_.allows_incomplete) {
-    return absl::FailedPreconditionError(absl::StrJoin(store.warnings, "; ") +
-                                         ". If there is no better source, add --allow-incomplete");
+    const std::string reasons = absl::StrJoin(store.warnings, "; ");
+    return absl::FailedPreconditionError(reasons + (reasons.ends_with('.') ? "" : ".") +
+                                         " If there is no better source, add --allow-incomplete");
   }
   const RevisionFacts facts{.highest = store.revision,
                             .time = store.time,

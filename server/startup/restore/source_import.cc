@@ -252,6 +252,7 @@ absl::StatusOr<std::optional<ImportedStore>> ImportStranded(const RestoreArgumen
         "only the store is restored, without the log: " + found->problem,
         "if the server had a separate --wal-dir, and its log is intact, restore again with --source-wal-dir"};
   store.warnings.push_back(MissingWritesText(found->end, found->known));
+  store.is_incomplete = found->known.index > found->end.index;
   ReadFormerCluster(store);
   store.summary += " from the store " + found->path;
   return store;
