@@ -116,8 +116,8 @@ bool Network::Accepts(uint64_t to, const Process& sender) {
                             .incarnation = sender.incarnation,
                             .origin = sender.facts.origin};
   const std::optional<server::Refusal> refusal =
-      receiver.gatekeeper->Judge(hello, receiver.node->StandingOf(hello.from, sender.command_format),
-                                 server::KeyMatch::kNotListed, scheduler_.now());
+      receiver.gatekeeper->Evaluate(hello, receiver.node->StandingOf(hello.from, sender.command_format),
+                                    server::KeyMatch::kNotListed, scheduler_.now());
   if (!refusal.has_value()) return true;
   ++counters_.refused;
   const Place& refused = places_.at(hello.from.value);

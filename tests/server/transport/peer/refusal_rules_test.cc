@@ -72,7 +72,7 @@ TEST(Gatekeeper, AMemberOfAnEarlierRestoreIsRefusedUntilItIsRestoredAgain) {
   gatekeeper.incarnations().SetMembers({{.id = 1}, {.id = 2}});
   MonotonicTime now;
   const auto accepts = [&](uint64_t incarnation) {
-    return !gatekeeper.Judge(HelloOfSecond(5, incarnation), {}, KeyMatch::kNotListed, now).has_value();
+    return !gatekeeper.Evaluate(HelloOfSecond(5, incarnation), {}, KeyMatch::kNotListed, now).has_value();
   };
   EXPECT_TRUE(accepts(11));
   EXPECT_FALSE(gatekeeper.ListensTo([] { return false; }));
