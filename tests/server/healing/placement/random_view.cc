@@ -7,9 +7,7 @@
 namespace regent::server {
 namespace {
 
-using model::Random;
-
-void SetHealth(MemberView& member, uint64_t trouble, Random& random) {
+void SetHealth(MemberView& member, uint64_t trouble, model::Random& random) {
   member.able = !random.OneIn(trouble);
   member.ready = member.able && !random.OneIn(trouble + 2);
   // A member that fails again and again may be able and lost at the same time.
@@ -24,7 +22,7 @@ void SetHealth(MemberView& member, uint64_t trouble, Random& random) {
 }  // namespace
 
 VotersView MakeRandomView(uint64_t seed, size_t members_min, size_t members_max) {
-  Random random(seed);
+  model::Random random(seed);
   VotersView view;
   const auto members = static_cast<uint64_t>(random.Between(members_min, members_max));
   const uint64_t zones = random.Between(1, 5);
