@@ -38,14 +38,14 @@ TEST_F(UpgradeCommands, TheStatusShowsTheVersionsAndTheDate) {
 TEST_F(UpgradeCommands, ASilentNodeIsNotSaidToRunTheFormerVersion) {
   control_.status.upgrade->ends.reset();
   control_.status.format_held_by = {0x1002, 0x1003};
-  control_.status.members[2].state = MemberState::kUnreachable;
-  EXPECT_THAT(Post("/set?upgrade="), HasSubstr("n2 runs the new version and n3 responds with the new version"));
+  EXPECT_THAT(Post("/set?upgrade="), HasSubstr("n3 runs the new version and n2 responds with the new version"));
 }
 
 TEST_F(UpgradeCommands, TheAnswerSaysUntilWhenNodesCanGoBack) {
   UpgradeStatus& upgrade = *control_.status.upgrade;
   upgrade.ends.reset();
   control_.status.format_held_by = {0x1002};
+  control_.status.members[1].state = MemberState::kReady;
   EXPECT_THAT(Post("/set?upgrade="), HasSubstr("counts down only when n2 runs the new version, too.\n"));
   upgrade.choice = storage::UpgradeChoice::Kind::kHold;
   EXPECT_EQ(Post("/set?upgrade=hold"),
@@ -63,6 +63,7 @@ TEST_F(UpgradeCommands, AMemberThatIsDownIsNotCalledOutdated) {
   const std::string warning = "The upgrade is incomplete: upgrade, start or remove n2";
   control_.status.members = ThreeNodes().members;
   control_.status.format_held_by = {0x1002};
+  control_.status.members[1].state = MemberState::kReady;
   EXPECT_THAT(StatusText(DescribeCluster(control_.status), kNow), HasSubstr(warning));
   control_.status.members[1].state = MemberState::kUnreachable;
   EXPECT_THAT(StatusText(DescribeCluster(control_.status), kNow), Not(HasSubstr("upgrade, start or remove")));
