@@ -63,7 +63,6 @@ TEST_F(UpgradeCommands, AMemberThatIsDownIsNotCalledOutdated) {
   const std::string warning = "The upgrade is incomplete: upgrade, start or remove n2";
   control_.status.members = ThreeNodes().members;
   control_.status.format_held_by = {0x1002};
-  control_.status.members[1].state = MemberState::kReady;
   EXPECT_THAT(StatusText(DescribeCluster(control_.status), kNow), HasSubstr(warning));
   control_.status.members[1].state = MemberState::kUnreachable;
   EXPECT_THAT(StatusText(DescribeCluster(control_.status), kNow), Not(HasSubstr("upgrade, start or remove")));
